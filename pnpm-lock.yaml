@@ -2126,6 +2126,9 @@ importers:
       '@smalti/core':
         specifier: workspace:^
         version: link:../../packages/core
+      '@smalti/keyspace':
+        specifier: workspace:^
+        version: link:../../packages/keyspace
       '@smalti/log-replay':
         specifier: workspace:^
         version: link:../../packages/log-replay

@@ -12,7 +12,7 @@ interface TestClientOptions extends TestNodeOptions {
   readonly password?: string;
   readonly ticket?: () => Promise<string>;
   /** Returns the node that a dial reaches, as a load balancer does. Default: the node that is dialled. */
-  readonly route?: () => string;
+  readonly route?: (dialled: string) => string;
   /** Returns the client's clock, given that of its host. */
   readonly clock?: (host: Clock) => Clock;
 }
@@ -47,7 +47,7 @@ export class TestClient {
         ...ports,
         clock: clock?.(ports.clock) ?? ports.clock,
         logger: toLogger(logger ?? { error: console.error }).with({ client: this.id }),
-        dial: (node, events) => sockets.dial(this.host, route?.() ?? node, events),
+        dial: (node, events) => sockets.dial(this.host, route?.(node) ?? node, events),
       },
       { urls: nodes, password, ticket, machine: custom?.signature },
     );

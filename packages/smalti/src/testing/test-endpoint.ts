@@ -48,6 +48,11 @@ export class TestEndpoint implements ProtocolServer {
     };
   };
 
+  /** The resources of ticket holders; undefined before the first connection. */
+  get shares(): Shares | undefined {
+    return this.#context?.shares;
+  }
+
   async listen(): Promise<number> {
     return 0;
   }

@@ -54,6 +54,8 @@ export class TestNode {
   config: TestNodeConfig;
   /** The passwords and tickets that the newest process accepts; null before the first start. */
   access: Access | null = null;
+  /** The client endpoint of the newest process; null before the first start. */
+  endpoint: TestEndpoint | null = null;
   readonly #hosts: TestHosts;
   #stores: Stores | null = null;
 
@@ -79,9 +81,9 @@ export class TestNode {
     };
     const http: Protocols['http'] = async (deps) => {
       this.access = deps.access;
-      const endpoint = new TestEndpoint(deps, ports);
-      sockets.listen(this.host, this.id, endpoint.accept);
-      return endpoint;
+      this.endpoint = new TestEndpoint(deps, ports);
+      sockets.listen(this.host, this.id, this.endpoint.accept);
+      return this.endpoint;
     };
     const member = (await KvNode.start(this.#settings(), keysOf({}).keys, logger, events, undefined, {
       ports,

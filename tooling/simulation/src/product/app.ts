@@ -1,7 +1,9 @@
+import { Collections } from '@smalti/collections';
 import { SmaltiError } from '@smalti/core';
 import type { SimNode, SimProcess, SimRandom } from '@smalti/simulator';
-import type { Collections, SmaltiClient } from 'smalti';
+import type { SmaltiClient } from 'smalti';
 import type { Cluster } from './cluster.ts';
+import type { PromiseName } from './promises.ts';
 
 /** The errors that the manual tells an application to expect during an outage or a shutdown. */
 const OUTAGE_CODES = new Set([
@@ -22,26 +24,54 @@ export class App {
   readonly host: SimNode;
   readonly smalti: Collections;
   readonly isMember: boolean;
+  /** True if the process runs no workload, and makes no calls. */
+  readonly isIdle: boolean;
   readonly random: SimRandom;
-  /** True once the process has called `close()`. */
-  isClosing = false;
+  /** When `close()` was called; infinite before. */
+  closedAt = Number.POSITIVE_INFINITY;
+  /** When {@link drain} times out. It is infinite before that call, and also if the work has drained in time. */
+  timesOutAt = Number.POSITIVE_INFINITY;
+  /** When the process's last burst of calls ended; infinite during a burst. */
+  backlogUntil = 0;
+  /** When the process was first seen to have caught up; infinite until then. */
+  readyAt = Number.POSITIVE_INFINITY;
   /** The number of loops that have not ended. */
   loops = 0;
   readonly #cluster: Cluster;
   readonly #process: SimProcess;
+  readonly #stop = new AbortController();
+  #bursts = 0;
 
-  constructor(cluster: Cluster, host: SimNode, smalti: Collections, isMember: boolean) {
+  constructor(cluster: Cluster, host: SimNode, smalti: Collections, isMember: boolean, isIdle = false) {
     this.#cluster = cluster;
     this.#process = host.process;
     this.id = `${host.name}.${host.process.epoch - 1}`;
     this.host = host;
     this.smalti = smalti;
     this.isMember = isMember;
+    this.isIdle = isIdle;
     this.random = cluster.world.sim.random.fork(this.id);
   }
 
   get isAlive(): boolean {
     return this.#process.alive;
+  }
+
+  get isRunning(): boolean {
+    return this.isAlive && !this.#process.paused;
+  }
+
+  get isOpen(): boolean {
+    return this.isAlive && this.closedAt === Number.POSITIVE_INFINITY;
+  }
+
+  get hasTimedOut(): boolean {
+    return this.#cluster.world.sim.now >= this.timesOutAt;
+  }
+
+  /** Aborts when the cluster comes to rest. Every watch and subscription of a workload must end then. */
+  get signal(): AbortSignal {
+    return this.#stop.signal;
   }
 
   /** The state of a client's connection; undefined on a member. */
@@ -62,11 +92,11 @@ export class App {
   }
 
   /** Repeats `step`, after pauses of up to `maxPauseMs`, until the process closes or the run reaches its checks. */
-  async loop(maxPauseMs: number, step: () => Promise<unknown>): Promise<void> {
+  async loop(maxPauseMs: number | (() => number), step: () => Promise<unknown>): Promise<void> {
     this.loops += 1;
     for (;;) {
-      await this.sleep(this.random.between(0, maxPauseMs));
-      if (this.isClosing || this.#cluster.isChecking) break;
+      await this.sleep(this.random.between(0, typeof maxPauseMs === 'number' ? maxPauseMs : maxPauseMs()));
+      if (!this.isOpen || this.#cluster.isChecking) break;
       await this.attempt(step());
     }
     this.loops -= 1;
@@ -78,15 +108,78 @@ export class App {
     try {
       return await call;
     } catch (error) {
-      const code = error instanceof SmaltiError ? error.code : '';
-      if (OUTAGE_CODES.has(code) || (code === 'OUT_OF_MEMORY' && world.plan.shape.hasMemoryLimit))
-        world.count(`error ${code}`);
-      // A client's probe judges whether it was right to give up.
-      else if (this.isAlive && !(code === 'DENIED' && this.state === 'failed'))
+      if (error instanceof SmaltiError && this.#isExpected(error)) world.count(`error ${error.code}`);
+      else if (this.isAlive)
         world.fail('no-unexpected-error', `a call of ${this.id} has thrown ${describe(error)}`);
       return undefined;
     }
   }
+
+  /**
+   * Like {@link attempt}, but the call must succeed if the cluster stays calm.
+   *
+   * @param isExcused accepts an error even then. `isLate` is true if the call has timed out during a burst of this process.
+   */
+  succeed<T>(
+    call: Promise<T>,
+    isExcused: (error: SmaltiError, isLate: boolean) => boolean = () => false,
+  ): Promise<T | undefined> {
+    const { world, calm } = this.#cluster;
+    const calledAt = world.sim.now;
+    const check = (error: SmaltiError): never => {
+      const isLate = this.backlogUntil >= calledAt && error.message.includes('timed out after');
+      if (this.isOpen && calm.isSince(calledAt) && !isExcused(error, isLate))
+        world.fail('calls-succeed', `a call of ${this.id} has failed without a fault: ${describe(error)}`);
+      throw error;
+    };
+    return this.attempt(call.catch(check));
+  }
+
+  /** Runs work that must ride out every outage. It may fail only when the process has to close. */
+  async persist(promise: PromiseName, work: Promise<unknown>): Promise<void> {
+    await work.catch(async (error) => {
+      // A member that was removed, and a client that has given up, are closed a moment later.
+      await this.sleep(1);
+      if (this.isOpen || !(error instanceof SmaltiError))
+        this.#cluster.world.fail(promise, `the work of ${this.id} has thrown ${describe(error)}`);
+    });
+  }
+
+  /** Makes `count` calls at once. They delay the other calls of this process. */
+  async burst(count: number, call: (index: number) => Promise<unknown>): Promise<void> {
+    this.#bursts++;
+    this.backlogUntil = Number.POSITIVE_INFINITY;
+    await Promise.all(Array.from({ length: count }, (_, index) => call(index)));
+    if (--this.#bursts === 0) this.backlogUntil = this.#cluster.world.sim.now;
+  }
+
+  /** Calls `close()`, but leaves the node of a member or the connection of a client open. */
+  async drain(timeoutMs: number): Promise<void> {
+    this.closedAt = this.#cluster.world.sim.now;
+    this.timesOutAt = this.closedAt + timeoutMs;
+    await Collections.prototype.close.call(this.smalti, { timeoutMs });
+    if (!this.hasTimedOut) this.timesOutAt = Number.POSITIVE_INFINITY;
+  }
+
+  /** Aborts {@link signal}. */
+  stop(): void {
+    this.#stop.abort();
+  }
+
+  #isExpected({ code, message }: SmaltiError): boolean {
+    const { shape, faults } = this.#cluster.world.plan;
+    if (code === 'OUT_OF_MEMORY') return shape.hasMemoryLimit || faults.includes('full-node');
+    if (code === 'SESSION_UNKNOWN') return faults.some((name) => name.startsWith('session-'));
+    if (code === 'REJECTED') return shape.machineVersion === 3 && message.includes('needs version');
+    // A client's probe judges whether it was right to give up.
+    return code === 'DENIED' ? this.state === 'failed' : OUTAGE_CODES.has(code);
+  }
+}
+
+export async function allOf<T>(items: AsyncIterable<T>): Promise<T[]> {
+  const all: T[] = [];
+  for await (const item of items) all.push(item);
+  return all;
 }
 
 /** Returns true if the error guarantees that its write had no effect. */

@@ -21,8 +21,7 @@ import { appendArchived, foundFrom, goOnFrom } from '@smalti/raft';
 import type { TestNode } from 'smalti/internal';
 import { describe } from './app.ts';
 import type { Cluster } from './cluster.ts';
-import { MAX_RECOVERY_MS } from './recovery.ts';
-import type { World } from './world.ts';
+import { MAX_RECOVERY_MS, type World } from './world.ts';
 
 const { signal: NEVER_ABORTED } = new AbortController();
 /** A node retries a failed backup after a minute at most, and a request can hang for another. */

@@ -41,10 +41,11 @@ export function probeOf(cluster: Cluster, client: TestClient) {
     return credentials.issuer === 'healthy' && node.host.wall.offset <= 0;
   };
   /** Watches a map into which the clients write the true time. */
-  const run = (app: App, onlyWatches: boolean): void => {
+  const run = (app: App): void => {
+    const onlyWatches = app.isIdle;
     void (app.smalti as SmaltiClient).failed.then((error) => {
       gaveUp(error, 30_000);
-      if (app.isAlive && !app.isClosing) void cluster.close(client).then(() => cluster.revive(client));
+      if (app.isOpen) void cluster.close(client).then(() => cluster.revive(client));
     });
     const times = app.smalti.map<number>('times');
     const staleChecks = { watch: 0, call: 0 };
@@ -55,7 +56,8 @@ export function probeOf(cluster: Cluster, client: TestClient) {
         world.fail('tickets-expire', `a ${kind} of ${id} was served ${at - expiresAt} ms after the expiry`);
     };
     const watch = async (): Promise<void> => {
-      for await (const change of times.watch()) if (change.type === 'set') served('watch', change.value);
+      for await (const change of times.watch({ signal: app.signal }))
+        if (change.type === 'set') served('watch', change.value);
     };
     const call = (now: number) => times.set(id, now).then(() => served('call', now));
     void app.attempt(watch());
@@ -71,5 +73,5 @@ export function probeOf(cluster: Cluster, client: TestClient) {
     });
   };
   const credential = shape.credential && (shape.credential === 'ticket' ? { ticket } : { password });
-  return { options: { ...credential, ...(shape.hasBalancer && { route }) }, gaveUp, run };
+  return { options: credential, route, gaveUp, run };
 }

@@ -1,21 +1,33 @@
 import { WakefulClock } from '@smalti/client/internal';
-import type { Clock, Timer } from '@smalti/core';
-import { KvMachine, type MemberSettings } from '@smalti/node';
+import type { ClientSessionId, Clock, Timer } from '@smalti/core';
+import type { Member, MemberSettings } from '@smalti/node';
 import type { GroupStatus } from '@smalti/raft';
 import type { SimNode } from '@smalti/simulator';
 import type { Collections, Smalti, SmaltiClient } from 'smalti';
-import { TestClient, TestNode } from 'smalti/internal';
+import { TestClient, TestNode, type TestNodeConfig } from 'smalti/internal';
 import { App, describe } from './app.ts';
+import { Calm } from './calm.ts';
 import { probeOf } from './client-probe.ts';
 import { Credentials, ticketValidator } from './credentials.ts';
 import { FaultyArchive } from './faulty-archive.ts';
-import type { Shape, Workload } from './plan.ts';
+import { type Entry, ObservedMachine } from './observed-machine.ts';
+import type { RunningWorkload, Shape, Workload } from './plan.ts';
 import { redisProtocols } from './redis.ts';
+import { trackReservations } from './rest.ts';
 import type { World } from './world.ts';
 
-const SMALL_LIMITS = {
-  checkpoints: { everyEntries: 60, keepBytes: 0 },
-  limits: { maxAppendBytes: 1_024, maxInflightBytes: 4_096, windowBytes: 4_096 },
+const TUNINGS: Record<Shape['tuning'], TestNodeConfig['options']> = {
+  default: {},
+  small: {
+    checkpoints: { everyEntries: 60, keepBytes: 0 },
+    limits: { maxAppendBytes: 1_024, maxInflightBytes: 4_096, windowBytes: 4_096 },
+  },
+  quick: {
+    timing: { heartbeatMs: 100, electionMinMs: 400, electionMaxMs: 800 },
+    checkpoints: { keepBytes: 0 },
+    // Computing takes no virtual time, so a burst of calls can outlast a lease only if few calls may be in flight at once.
+    limits: { maxHandlePending: 32 },
+  },
 };
 export const ARCHIVE_EVERY_MS = 10_000;
 /** A member may wait a minute for its turn to leave, after its work has drained. */
@@ -44,13 +56,20 @@ export class Cluster {
   /** The members, except for ephemeral ones that have stopped. */
   readonly nodes: TestNode[] = [];
   readonly clients: TestClient[] = [];
-  readonly workloads: ReturnType<Workload['create']>[];
+  readonly workloads: RunningWorkload[];
+  readonly calm: Calm;
+  /** A generous bound on the time that a call takes while the cluster is calm, in milliseconds. */
+  readonly callMs: number;
   /** The hosts that a fault is stopping, starting or pausing. */
   readonly busy = new Set<string>();
   /** Each host's newest application process. */
   readonly apps = new Map<string, App>();
-  /** For each client host, the time that its monotonic clock has missed. */
-  readonly sleptMs = new Map<string, number>();
+  /** The newest state machine of each node, even if the node is down. */
+  readonly machines = new Map<string, ObservedMachine>();
+  /** The node that each client has dialled last. */
+  readonly dialled = new Map<string, string>();
+  /** The sessions that nodes have opened for clients, with the time of their opening. */
+  readonly sessions = new Map<ClientSessionId, number>();
   readonly credentials = new Credentials();
   /** The time and the results of each applied entry with commands, by index. Only a run with a restore records them. */
   readonly results = new Map<number, unknown[]>();
@@ -62,18 +81,25 @@ export class Cluster {
   archiveFaults = 0.01;
   /** The largest error that a fault has given to any wall clock. */
   maxClockErrorMs = 0;
+  /** True while a fault runs alone. */
+  hasSoloFault = false;
   /** True once no fault starts or ends any more. */
   isFrozen = false;
   /** True once the applications' loops must end. */
   isChecking = false;
   readonly #closing = new Map<string, Promise<void>>();
+  /** For each host that has been paused: the time that its monotonic clock has missed, and the start of the current pause. */
+  readonly #pauses = new Map<string, { readonly sleptMs: number; readonly since: number | null }>();
   #ephemeralCount = 0;
+  #lastObserved = 0;
 
   constructor(world: World, prefix: string, workloads: readonly Workload[]) {
     this.world = world;
     this.shape = world.plan.shape;
     this.prefix = prefix;
     this.machineVersion = prefix === '' ? this.shape.machineVersion : null;
+    this.callMs = 50 + (this.shape.clients === 0 ? 5 : 7) * this.shape.maxDelayMs;
+    this.calm = new Calm(this);
     this.workloads = workloads.map((workload) => workload.create(this));
   }
 
@@ -93,14 +119,41 @@ export class Cluster {
       .sort((a, b) => termOf(b) - termOf(a))[0];
   }
 
+  /** The leader's group time; null without a leader. */
+  get groupTime(): number | null {
+    return memberOf(this.leader)?.group.time ?? null;
+  }
+
+  /** The state machine version that all running nodes know to be in force; 0 while all are down. */
+  get version(): number {
+    const versions = this.nodes.flatMap((node) => statusOf(node)?.machineVersion.inForce ?? []);
+    return versions.length === 0 ? 0 : Math.min(...versions);
+  }
+
+  /** The processes that are alive and run the workloads. */
+  get liveApps(): App[] {
+    return [...this.apps.values()].filter(({ isAlive, isIdle }) => isAlive && !isIdle);
+  }
+
+  /** Returns a process for a fault. Those of the leader and of a workload's `target` are the most likely ones. */
+  pickApp(among = this.liveApps): App {
+    const favourite = this.#pickFavourite();
+    return among.find(({ host }) => host.name === favourite) ?? this.world.random.pick(among);
+  }
+
+  hostOf({ host }: App): TestNode | TestClient {
+    return [...this.nodes, ...this.clients].find(({ id }) => id === host.name) as TestNode | TestClient;
+  }
+
+  /** Lengthens the pause of a workload, so that many processes together make about as many calls as three would. */
+  paced(pauseMs: number): number {
+    return pauseMs * Math.max(1, this.liveApps.length / 3);
+  }
+
   /** Adds a host for a node. Without `peers`, the node joins the cluster. */
   addNode(id: string, peers: readonly string[], ephemeral = false): TestNode {
     const { world, shape } = this;
-    const options = {
-      logger: world.loggerOf(id),
-      ...(shape.hasSmallLimits && SMALL_LIMITS),
-      ...shape.options,
-    };
+    const options = { logger: world.loggerOf(id), ...TUNINGS[shape.tuning] };
     const join = peers.length === 0 ? this.nodes.map((node) => node.id) : [];
     const settings: Partial<MemberSettings> = {
       join,
@@ -141,7 +194,8 @@ export class Cluster {
     const { hasArchive, credential } = this.shape;
     const settings = {
       ...host.config.settings,
-      machine: () => Object.assign(this.newMachine(host.id), version === null ? {} : { version }),
+      machine: () =>
+        Object.assign(new ObservedMachine(this.#observerOf()), version === null ? {} : { version }),
       plugins: { ...(hasArchive && { archive: connection }), ...(credential && { ticketValidator }) },
       ...(credential && { passwords: this.credentials.passwordsOf(host.id) }),
     };
@@ -150,7 +204,26 @@ export class Cluster {
     host.host.onCrash(() => {
       connection.pausedUntil = FOREVER_MS;
     });
+    this.#track(host);
     void this.#supervise(host);
+  }
+
+  /** Starts a host again after its process has ended, or adds a replacement for an ephemeral node. */
+  async replace(host: TestNode | TestClient): Promise<void> {
+    await (isEphemeral(host) ? this.addEphemeral() : this.start(host));
+  }
+
+  /** Stops a process until {@link resume}. The monotonic clock of a client stands still meanwhile, as a laptop's does in sleep. */
+  pause({ id, host }: TestNode | TestClient): void {
+    this.world.note(id, 'is paused');
+    this.#pauses.set(id, { sleptMs: this.#sleptMs(id), since: this.world.sim.now });
+    host.pause();
+  }
+
+  resume({ id, host }: TestNode | TestClient): void {
+    if (host.process.paused) this.world.note(id, 'is resumed');
+    this.#pauses.set(id, { sleptMs: this.#sleptMs(id), since: null });
+    host.resume();
   }
 
   /** Kills a process. An ephemeral node is then gone for good. */
@@ -170,7 +243,7 @@ export class Cluster {
 
   /** Resumes a host, waits for a shutdown that it has begun, and starts it if it is down. */
   async revive(host: TestNode | TestClient): Promise<void> {
-    host.host.resume();
+    this.resume(host);
     await this.#closing.get(host.id);
     if (!host.host.running && !isEphemeral(host)) await this.start(host);
   }
@@ -199,39 +272,64 @@ export class Cluster {
     while (!holds() && this.world.sim.now < end);
   }
 
-  /** Runs `work` on up to `count` random hosts that no other fault is using. The leader is the most likely one. */
+  /** Runs `work` on up to `count` random hosts that no other fault is using, with the favourites of {@link pickApp}. Returns false if none is free. */
   async withHosts<Host extends TestNode | TestClient>(
     hosts: readonly Host[],
     count: number,
     work: (hosts: Host[]) => Promise<unknown>,
-  ): Promise<void> {
+  ): Promise<boolean> {
     const { random } = this.world;
     const free = random.shuffle(hosts.filter(({ id, host }) => !this.busy.has(id) && host.running));
-    const leader = random.chance(0.4) ? this.leader : undefined;
-    const chosen = free.sort((a, b) => Number(b === leader) - Number(a === leader)).slice(0, count);
+    const favourite = this.#pickFavourite();
+    const chosen = free
+      .sort((a, b) => Number(b.id === favourite) - Number(a.id === favourite))
+      .slice(0, count);
     for (const { id } of chosen) this.busy.add(id);
     await work(chosen);
     for (const { id } of chosen) this.busy.delete(id);
+    return chosen.length > 0;
   }
 
-  protected newMachine(_node: string): KvMachine {
-    const machine = new KvMachine();
-    if (!this.world.plan.restores) return machine;
-    const apply = machine.apply.bind(machine);
-    let last = { index: 0, results: [] as unknown[] };
-    machine.apply = (command, context, evaluate) => {
-      const result = apply(command, context, evaluate);
-      const index = context.at?.index ?? 0;
-      if (index !== last.index) last = { index, results: [context.time] };
-      last.results.push(structuredClone(result));
-      if (!this.results.has(index)) this.results.set(index, last.results);
-      return result;
+  #pickFavourite(): string | undefined {
+    const { random } = this.world;
+    const targets = this.workloads.flatMap(({ target }) => (target?.isAlive ? [target.host.name] : []));
+    if (targets.length > 0 && random.chance(0.5)) return random.pick(targets);
+    return random.chance(0.4) ? this.leader?.id : undefined;
+  }
+
+  /** Returns the observer of one state machine. It passes on the entries that no other machine has applied before. */
+  #observerOf(): (entry: Entry) => void {
+    let [lastIndex, isFirst] = [0, false];
+    return (entry) => {
+      const { index, time, command, result } = entry;
+      // An entry can have several commands.
+      if (index !== lastIndex) [lastIndex, isFirst] = [index, index > this.#lastObserved];
+      if (!isFirst) return;
+      this.#lastObserved = index;
+      if (command !== undefined && this.world.plan.restores)
+        this.results.set(index, [...(this.results.get(index) ?? [time]), structuredClone(result)]);
+      this.calm.observe(entry);
+      for (const workload of this.workloads) workload.observe?.(entry);
     };
-    return machine;
   }
 
-  protected runApp(host: SimNode, smalti: Collections, isMember: boolean, isIdle = false): void {
-    const app = new App(this, host, smalti, isMember);
+  /** Records the state machine, the memory reservations and the client sessions of a node that has just started. */
+  #track(node: TestNode): void {
+    const member = memberOf(node) as Member;
+    const { group, machine } = member;
+    this.machines.set(node.id, machine as ObservedMachine);
+    trackReservations(member);
+    const openSession = group.openSession?.bind(group);
+    if (openSession === undefined) return;
+    group.openSession = async (options) => {
+      const session = await openSession(options);
+      this.sessions.set(session, this.world.sim.now);
+      return session;
+    };
+  }
+
+  #runApp(host: SimNode, smalti: Collections, isMember: boolean, isIdle = false): void {
+    const app = new App(this, host, smalti, isMember, isIdle);
     this.apps.set(host.name, app);
     for (const workload of isIdle ? [] : this.workloads) void app.attempt(workload.run(app));
   }
@@ -240,7 +338,7 @@ export class Cluster {
     const { world } = this;
     world.note(host.id, 'closes');
     const app = this.apps.get(host.id);
-    if (app !== undefined) app.isClosing = true;
+    if (app !== undefined) app.closedAt = Math.min(app.closedAt, world.sim.now);
     const api = host instanceof TestNode ? host.process?.api : app?.isAlive ? app.smalti : undefined;
     let isClosed = api === undefined;
     api?.close().then(
@@ -274,14 +372,19 @@ export class Cluster {
     });
     const { process: life } = host;
     while (!member.online) await new Promise<void>((resolve) => life.post(POLL_MS, 'start', resolve));
-    if (this.shape.isEmbedded && !this.#closing.has(node.id)) this.runApp(host, api as Smalti, true);
+    if (this.shape.isEmbedded && !this.#closing.has(node.id)) this.#runApp(host, api as Smalti, true);
   }
 
-  /** Returns the real clock of a client, on a host whose monotonic clock stands still while it is paused, as a laptop's does in sleep. */
+  #sleptMs(id: string): number {
+    const { sleptMs = 0, since = null } = this.#pauses.get(id) ?? {};
+    return sleptMs + (since === null ? 0 : this.world.sim.now - since);
+  }
+
+  /** Returns the real clock of a client, on a host whose monotonic clock stands still while it is paused. */
   #clockOf({ id }: TestClient, clock: Clock): Clock {
     return new WakefulClock({
       Date: { now: clock.now },
-      performance: { now: () => clock.now() - (this.sleptMs.get(id) ?? 0) },
+      performance: { now: () => clock.now() - this.#sleptMs(id) },
       // A real timer never fires at the instant at which it is set.
       setTimeout: (fire, ms) => clock.setTimer(Math.max(ms, 0.01), fire),
       clearTimeout: (timer) => (timer as Timer).cancel(),
@@ -297,14 +400,19 @@ export class Cluster {
     const onlyWatches = isProbed && client === this.clients[0];
     const started = client.start(this.shape.hasBalancer ? ['balancer'] : nodes, {
       ...probe.options,
+      route: (address) => {
+        const node = this.shape.hasBalancer ? probe.route() : address;
+        this.dialled.set(client.id, node);
+        return node;
+      },
       logger: this.world.loggerOf(client.id),
       clock: (clock) => this.#clockOf(client, clock),
     });
     const { process } = client.host;
     try {
       const api = await started;
-      if (process.alive) this.runApp(client.host, api as unknown as Collections, false, onlyWatches);
-      if (process.alive && isProbed) probe.run(this.apps.get(client.id) as App, onlyWatches);
+      if (process.alive) this.#runApp(client.host, api as unknown as Collections, false, onlyWatches);
+      if (process.alive && isProbed) probe.run(this.apps.get(client.id) as App);
       else void (api as unknown as SmaltiClient).failed.then((error) => probe.gaveUp(error, 30_000));
     } catch (error) {
       if ((error as { code?: string }).code !== 'OFFLINE') probe.gaveUp(error, 1_000);
@@ -315,6 +423,11 @@ export class Cluster {
 
 export function isEphemeral(host: TestNode | TestClient): boolean {
   return host instanceof TestNode && host.config.settings?.ephemeral === true;
+}
+
+/** Returns undefined while the node is down. */
+export function memberOf(node: TestNode | undefined): Member | undefined {
+  return node?.process?.member as Member | undefined;
 }
 
 /** Returns undefined while the node is down. */

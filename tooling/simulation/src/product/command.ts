@@ -11,7 +11,7 @@ const USAGE = `sim --product: simulates the whole product, with real nodes, serv
   --seeds N      run N seeds, starting at --first (default ${DEFAULT_SEEDS})
   --first N      the first seed (default 1)
   --hours H      run seeds for H hours of real time
-  --seed N       run one seed, and print its whole timeline
+  --seed N       run one seed, and print its whole timeline; a list such as 3,17 prints no timelines
 
 Every fourth seed runs in liveness mode. Exits with 0 if every promise held, with 1 if not, and with 2 if a flag is invalid.`;
 
@@ -58,9 +58,9 @@ function reportOf({ plan, timeline, violation, sim }: World, maxLines: number): 
 function flagsOf(args: readonly string[]) {
   const values = valuesOf(args, { ...SEED_FLAGS, product: SWITCH });
   const seeds = seedsOf(values, DEFAULT_SEEDS);
-  const { seed } = values;
+  const listed = values.seed?.split(',').map((seed) => whole('--seed', seed));
   return {
-    selected: seed === undefined ? seeds : [whole('--seed', seed)],
-    isSingle: seed !== undefined,
+    selected: listed ?? seeds,
+    isSingle: listed?.length === 1,
   };
 }

@@ -8,7 +8,8 @@ export const ticketValidator: TicketValidator = {
   descriptor: { name: 'simulated', version: '0', contract: 'ticket-validator', contractVersion: 1 },
   async validate(ticket) {
     const [[subject = '', expiry], all] = [ticket.split('@'), ['*']];
-    return { subject, expiresAt: Number(expiry), grants: { write: all, lock: all, put: all, work: all } };
+    const grants = { write: all, lock: all, put: all, work: all, limit: all };
+    return { subject, expiresAt: Number(expiry), grants };
   },
 };
 

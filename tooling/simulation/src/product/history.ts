@@ -4,6 +4,7 @@ import {
   type KvInput,
   type KvOutput,
   kvModel,
+  type OperationHandle,
 } from '@smalti/simulator';
 import { type App, isNotApplied } from './app.ts';
 import type { Cluster } from './cluster.ts';
@@ -15,27 +16,34 @@ const KEY_LIFE_MS = 4_000;
 export class History {
   readonly keys = new Set<string>();
   readonly #cluster: Cluster;
+  readonly #kind: string;
   readonly #recorder: HistoryRecorder<KvInput, KvOutput | undefined>;
 
-  constructor(cluster: Cluster) {
+  /** @param kind begins the name of each key. */
+  constructor(cluster: Cluster, kind: string) {
     this.#cluster = cluster;
+    this.#kind = kind;
     this.#recorder = new HistoryRecorder({ now: () => cluster.world.sim.now });
   }
 
   /** Returns the current key with this name. Sometimes it returns an earlier one, so that old writes are read again. */
-  key(app: App, name: string): string {
+  key(app: App, name = ''): string {
     const period = Math.floor(this.#cluster.world.sim.now / KEY_LIFE_MS);
-    const key = `${this.#cluster.prefix}${name} ${app.random.chance(0.1) ? app.random.below(period + 1) : period}`;
+    const key = `${this.#cluster.prefix}${this.#kind}${name} ${app.random.chance(0.1) ? app.random.below(period + 1) : period}`;
     this.keys.add(key);
     return key;
   }
 
+  begin(app: App, input: KvInput): OperationHandle<KvOutput | undefined> {
+    return this.#recorder.begin(app.id, input);
+  }
+
   async record<T extends KvOutput | undefined>(app: App, input: KvInput, call: () => Promise<T>): Promise<T> {
-    const operation = this.#recorder.begin(app.id, input);
+    const operation = this.begin(app, input);
     try {
       const output = await call();
       operation.ok(output);
-      this.#cluster.world.count(`call ${input.op}`);
+      this.#cluster.world.count(`call ${this.#kind} ${input.op}`);
       return output;
     } catch (error) {
       if (isNotApplied(error)) operation.failed();

@@ -1,8 +1,8 @@
 import { readdirSync } from 'node:fs';
 import { SimRandom } from '@smalti/simulator';
-import type { TestNodeConfig } from 'smalti/internal';
 import type { App } from './app.ts';
 import type { Cluster } from './cluster.ts';
+import type { Entry } from './observed-machine.ts';
 
 /** The configuration of a simulated cluster. */
 export interface Shape {
@@ -13,48 +13,71 @@ export interface Shape {
   /** True if the application also runs inside the members. */
   readonly isEmbedded: boolean;
   /** The state machine version of the nodes until their first deploy; null for the newest. */
-  readonly machineVersion: number | null;
-  /** True if checkpoints are frequent, and the log and the buffers are short. */
-  readonly hasSmallLimits: boolean;
+  readonly machineVersion: 3 | 4 | null;
+  /** `small`: checkpoints are frequent, and the log and the buffers are short. `quick`: elections are quick, and few calls may be in flight. */
+  readonly tuning: 'default' | 'small' | 'quick';
   readonly hasArchive: boolean;
   readonly maxDelayMs: number;
   /** True if the clients know one address, behind which each dial reaches some node. */
-  readonly hasBalancer?: boolean;
+  readonly hasBalancer: boolean;
   /** The clients present this kind of credential. Without one, the nodes admit every client. */
-  readonly credential?: 'password' | 'ticket' | undefined;
+  readonly credential: 'password' | 'ticket' | undefined;
   /** True if a ticket holder uses all that it may, on nodes with few connections. It needs a `credential`. */
-  readonly hasGreedyHolder?: boolean;
+  readonly hasGreedyHolder: boolean;
   /** True if the nodes measure their memory, so that it can become full. */
-  readonly hasMemoryLimit?: boolean;
+  readonly hasMemoryLimit: boolean;
   /** True if the applications also postpone, cancel, debounce and limit jobs. */
-  readonly hasQueueControls?: boolean;
-  /** Further options of every node. */
-  readonly options?: TestNodeConfig['options'];
+  readonly hasQueueControls: boolean;
 }
 
 /** What an application does. Each file in `workloads/` exports one as `workload`. */
 export interface Workload {
-  /** The workloads that cannot share a cluster with this one. */
+  /** What the workload counts with `world.count`. The default seeds must reach the first situation, and a thorough run all of them. */
+  readonly situations: readonly string[];
+  /** The state machine version without which the workload cannot start. Default: 3. */
+  readonly since?: number;
+  /** The workloads and faults that cannot share a cluster with this workload. */
   readonly excludes?: readonly string[];
+  /** The solo faults that need the workload's state. Each is in every plan that has the workload and suits it. */
+  readonly faults?: Readonly<Record<string, Pick<Fault, 'suits' | 'since'>>>;
   /** If set, the workload is never drawn, and runs in each shape for which this returns true. */
   isDemandedBy?(shape: Shape): boolean;
-  /** Returns the workload's state for one cluster. */
-  create(cluster: Cluster): {
-    /** Runs in each application process, from its start. */
-    run(app: App): Promise<unknown>;
-    /** Runs in a new process, once the faults have ended and all loops have stopped. */
-    check(app: App): Promise<void>;
-  };
+  create(cluster: Cluster): RunningWorkload;
 }
 
-/** Something that goes wrong, or that an operator does. Each file in `faults/` exports one as `fault`. */
+/** The state of a workload in one cluster. */
+export interface RunningWorkload {
+  /** The process whose failure matters most now, such as the holder of a lock. */
+  readonly target?: App | undefined;
+  /** Injects each of the workload's `faults`. They are gentle: see {@link Fault.solo}. */
+  readonly faults?: Readonly<Record<string, () => Promise<void>>>;
+  /** Runs in each application process, from its start. */
+  run(app: App): Promise<unknown>;
+  /** Receives each committed entry once, in log order. */
+  observe?(entry: Entry): void;
+  /** Runs when a fault has called `close()` of a process, and again when that has resolved. */
+  checkClose?(app: App, hasResolved: boolean): void;
+  /** Runs once the faults have ended, while the loops still run. */
+  checkProgress?(): Promise<void>;
+  /** Runs in a new process, once all loops have stopped. */
+  check(app: App): Promise<void>;
+}
+
+/** Something that goes wrong, or that an operator does. A file in `faults/` exports one as `fault`, or several by name as `faults`. */
 export interface Fault {
+  /**
+   * A solo fault runs alone, and starts in a cluster that has recovered. During a `gentle` one the cluster stays calm, so the liveness checks
+   * apply, except in the parts that it passes to `cluster.calm.suspend`. Faults without this field overlap.
+   */
+  readonly solo?: 'gentle' | 'rough';
+  /** The state machine version that a solo fault needs. Default: 3. */
+  readonly since?: number;
   /** Returns false for a shape in which the fault is impossible, or loses data by design. Default: all shapes. */
   suits?(shape: Shape): boolean;
   /** Returns true for a shape that is so exposed to the fault that every plan has it, whatever `suits` returns. */
   threatens?(shape: Shape): boolean;
-  /** Injects the fault, waits with `cluster.hold`, and ends it. */
-  inject(cluster: Cluster): Promise<void>;
+  /** Injects the fault, waits with `cluster.hold`, and ends it. It resolves to false if other faults have left it nothing to do. */
+  inject(cluster: Cluster): Promise<unknown>;
 }
 
 /** Everything that a seed decides before its run starts. */
@@ -72,63 +95,102 @@ export interface Plan {
 }
 
 export const WORKLOADS = await load<Workload>('workloads', 'workload');
-export const FAULTS = await load<Fault>('faults', 'fault');
+const GENERAL_FAULTS = await load<Fault>('faults', 'fault');
+/** All faults, including those of the workloads. */
+export const FAULTS = new Map(GENERAL_FAULTS);
+for (const [name, fault] of [...WORKLOADS.values()].flatMap(({ faults = {} }) => Object.entries(faults))) {
+  const inject = async ({ workloads }: Cluster) => {
+    for (const { faults } of workloads) await faults?.[name]?.();
+  };
+  FAULTS.set(name, { ...fault, solo: 'gentle', inject });
+}
 
 async function load<T>(folder: string, exported: string): Promise<ReadonlyMap<string, T>> {
   const url = new URL(`${folder}/`, import.meta.url);
-  const loaded = new Map<string, T>();
-  for (const file of readdirSync(url).sort())
-    loaded.set(file.replace(/\.ts$/, ''), (await import(new URL(file, url).href))[exported]);
-  return loaded;
+  const loaded: Record<string, T> = {};
+  for (const file of readdirSync(url).sort()) {
+    const module = await import(new URL(file, url).href);
+    Object.assign(loaded, module[`${exported}s`] ?? { [file.replace(/\.ts$/, '')]: module[exported] });
+  }
+  return new Map(Object.entries(loaded));
 }
 
 /** Draws a plan. Each uses few workloads and faults (swarm testing), so that rare combinations occur often. */
 export function drawPlan(seed: number): Plan {
   const random = new SimRandom(`plan ${seed}`);
   const isLiveness = seed % 4 === 0;
+  const shape = drawShape(random, isLiveness);
+  const threats = namesOf(GENERAL_FAULTS, ({ threatens }) => threatens?.(shape) === true);
+  const excludes = (a: string, b: string) => WORKLOADS.get(a)?.excludes?.includes(b) === true;
+  const draw = (names: string[], count: number) => random.shuffle(names).slice(0, count);
+
+  const workloads: string[] = [];
+  const drawable = namesOf(
+    WORKLOADS,
+    ({ isDemandedBy, since = 3 }) => !isDemandedBy && since <= (shape.machineVersion ?? since),
+  );
+  for (const name of draw(drawable, 1 + random.below(4)))
+    if (![...workloads, ...threats].some((other) => excludes(name, other) || excludes(other, name)))
+      workloads.push(name);
+  workloads.push(...namesOf(WORKLOADS, ({ isDemandedBy }) => isDemandedBy?.(shape) === true));
+
+  const fits = (name: string) =>
+    FAULTS.get(name)?.suits?.(shape) !== false && !workloads.some((each) => excludes(each, name));
+  const faults = [
+    ...draw(namesOf(GENERAL_FAULTS, ({ solo }) => solo === undefined).filter(fits), 1 + random.below(4)),
+    ...draw(namesOf(GENERAL_FAULTS, ({ solo }) => solo !== undefined).filter(fits), random.below(7)),
+    ...workloads.flatMap((name) => Object.keys(WORKLOADS.get(name)?.faults ?? {})).filter(fits),
+  ];
+  return {
+    seed,
+    shape,
+    workloads,
+    faults: [...new Set([...faults, ...threats])],
+    lanes: shape.durable === 0 ? 1 : 1 + random.below(3),
+    isLiveness,
+    restores: shape.hasArchive && shape.durable > 0 && random.chance(0.6),
+  };
+}
+
+function drawShape(random: SimRandom, isLiveness: boolean): Shape {
   // A majority of ephemeral members can be gone for good, so no fixed one can be healed.
   const durable = random.pick(isLiveness ? ([3, 3, 5] as const) : ([0, 1, 3, 3, 5] as const));
-  const ephemeral = durable === 0 ? 3 + random.below(3) : durable === 3 ? random.pick([0, 2, 4]) : 0;
+  const ephemeral = durable === 0 ? 3 + random.below(3) : durable === 3 ? random.pick([0, 0, 2, 4]) : 0;
   // Clients know fixed addresses, which ephemeral members do not have.
   const clients = durable === 0 ? 0 : random.pick([0, 2, 3, 4]) || (durable === 1 ? 2 : 0);
-  const access = new SimRandom(`access ${seed}`);
-  const hasBalancer = clients > 0 && access.chance(0.35);
-  const credential = clients > 0 ? access.pick([undefined, 'password', 'ticket'] as const) : undefined;
-  const hasGreedyHolder = credential !== undefined && access.chance(0.3);
-  const shape: Shape = {
+  const hasBalancer = clients > 0 && random.chance(0.3);
+  const credential =
+    clients > 0 ? random.pick([undefined, undefined, 'password', 'ticket'] as const) : undefined;
+  const hasGreedyHolder = credential !== undefined && random.chance(0.3);
+  // A greedy holder's nodes report a memory of their own. A frozen fault would keep the memory full.
+  const hasMemoryLimit = durable > 0 && !hasGreedyHolder && !isLiveness && random.chance(0.17);
+  // The many processes of the largest shapes would only lengthen the backlog.
+  const hasQueueControls = ephemeral < 4 && random.chance(0.3);
+  const needsVersion4 = ephemeral > 0 || credential !== undefined || hasMemoryLimit || hasQueueControls;
+  return {
     durable,
     ephemeral,
     // One more client then only watches.
     clients: hasBalancer || credential !== undefined ? clients + 1 : clients,
     isEmbedded: clients === 0 || random.chance(0.5),
-    machineVersion: random.chance(0.15) ? 4 : null,
-    hasSmallLimits: random.chance(0.6),
+    machineVersion: !needsVersion4 && random.chance(0.25) ? 3 : random.chance(0.15) ? 4 : null,
+    // The slow links of a greedy holder would outlast a quick election timeout.
+    tuning: random.pick([
+      'default',
+      'small',
+      'small',
+      ...(hasGreedyHolder ? [] : (['quick', 'quick'] as const)),
+    ] as const),
     hasArchive: random.chance(0.4),
     maxDelayMs: random.pick([1, 1, 10, 40]),
     hasBalancer,
     credential,
     hasGreedyHolder,
-    // A greedy holder's nodes report a memory of their own.
-    hasMemoryLimit: seed % 8 === 7 && durable > 0 && !hasGreedyHolder,
-    // The many processes of the largest shapes would only lengthen the backlog.
-    hasQueueControls: seed % 3 === 1 && ephemeral < 4,
+    hasMemoryLimit,
+    hasQueueControls,
   };
-  const workloads: string[] = [];
-  const excludes = (a: string, b: string) => WORKLOADS.get(a)?.excludes?.includes(b) === true;
-  const drawable = [...WORKLOADS].flatMap(([name, { isDemandedBy }]) => (isDemandedBy ? [] : [name]));
-  for (const name of random.shuffle(drawable).slice(0, 1 + random.below(4)))
-    if (!workloads.some((other) => excludes(name, other) || excludes(other, name))) workloads.push(name);
-  for (const [name, { isDemandedBy }] of WORKLOADS) if (isDemandedBy?.(shape)) workloads.push(name);
-  const suitable = [...FAULTS].flatMap(([name, { suits }]) => (suits?.(shape) === false ? [] : [name]));
-  const drawn = random.shuffle(suitable).slice(0, 1 + random.below(4));
-  const threats = [...FAULTS.keys()].filter((name) => FAULTS.get(name)?.threatens?.(shape));
-  return {
-    seed,
-    shape,
-    workloads,
-    faults: [...new Set([...drawn, ...threats])],
-    lanes: durable === 0 ? 1 : 1 + random.below(3),
-    isLiveness,
-    restores: shape.hasArchive && durable > 0 && random.chance(0.6),
-  };
+}
+
+function namesOf<T>(all: ReadonlyMap<string, T>, matches: (each: T) => boolean): string[] {
+  return [...all].flatMap(([name, each]) => (matches(each) ? [name] : []));
 }

@@ -1,236 +1,728 @@
-import type { Bug } from '../bugs/bug.ts';
-import type { Plan } from './plan.ts';
-import type { PromiseName } from './promises.ts';
+import { type Bug, foundBy } from '../bugs/bug.ts';
+import type { Plan, Shape } from './plan.ts';
 
-/** Runs generated seeds, but skips those whose plan cannot reach the bug. @param changes replaces parts of each plan. */
-function seedsWith(
-  canReach: (plan: Plan) => boolean,
-  changes: Partial<Plan> = {},
-): Pick<Bug, 'run' | 'maxSeeds'> {
-  const run = async (seed: number): Promise<string[]> => {
-    const [{ drawPlan }, { runPlan }] = [await import('./plan.ts'), await import('./run.ts')];
-    const plan = { ...drawPlan(seed), ...changes };
-    const violation = canReach(plan) ? (await runPlan(plan)).violation : null;
+const CLAIM = 'packages/collections/src/locks/claim.ts';
+const HELD = 'packages/collections/src/locks/held.ts';
+const SHUTDOWN = 'packages/collections/src/waiting/shutdown.ts';
+const LOCAL_WAITERS = 'packages/collections/src/locks/waiters.ts';
+const TURN = 'packages/collections/src/transaction/turn.ts';
+const ITERATOR = 'packages/core/src/iterators/closable-iterator.ts';
+const LEASES = 'packages/keyspace/src/types/locks/leases.ts';
+const WAITERS = 'packages/keyspace/src/types/locks/waiters.ts';
+const CHANGES = 'packages/keyspace/src/storage/changes/changes.ts';
+const TYPED_CALLS = 'packages/node/src/gateway/typed-calls.ts';
+const CALLS = 'packages/client/src/calls.ts';
+const LINK = 'packages/client/src/link.ts';
+const SUBSCRIPTIONS = 'packages/client/src/subscriptions.ts';
+const CONNECTION = 'packages/server/src/client/client-connection.ts';
+
+const MEMBERS: Shape = {
+  durable: 3,
+  ephemeral: 0,
+  clients: 0,
+  isEmbedded: true,
+  machineVersion: null,
+  tuning: 'quick',
+  hasArchive: false,
+  maxDelayMs: 10,
+  hasBalancer: false,
+  credential: undefined,
+  hasGreedyHolder: false,
+  hasMemoryLimit: false,
+  hasQueueControls: false,
+};
+const CLIENTS: Partial<Shape> = { clients: 3, isEmbedded: false };
+
+/**
+ * Returns a run whose plan is given instead of drawn, so that its first seeds reach the bug, and a new workload or fault changes none of
+ * them. A solo fault is injected as often as it is listed.
+ */
+function forced(workloads: string[], faults: string[], shape: Partial<Shape> = {}, rest: Partial<Plan> = {}) {
+  const plan = {
+    workloads,
+    faults,
+    shape: { ...MEMBERS, ...shape },
+    lanes: 1,
+    isLiveness: false,
+    restores: false,
+  };
+  return async (seed: number): Promise<string[]> => {
+    const { violation } = await (await import('./run.ts')).runPlan({ ...plan, ...rest, seed });
     return violation === null ? [] : [`${violation.promise}: ${violation.text}`];
   };
-  return { run, maxSeeds: 1_000 };
 }
-
-/** Bugs in queues, by id: what goes wrong, the promise that it breaks, and the mark with its replacement. */
-const QUEUE_BUGS: Record<string, [what: string, PromiseName, marks: Record<string, string>, seed?: number]> =
-  {
-    'postponed-job-is-due': ['a postponed job runs at once', 'postponing-is-free', { postponement: '0' }],
-    'timed-pause-is-shortened': [
-      'a short pause ends a longer one',
-      'timed-pauses-hold',
-      { 'longest-pause': 'pauseEnd' },
-    ],
-    'cancelled-job-is-retried': [
-      'a cancelled job runs again',
-      'cancelled-jobs-stop',
-      { 'stays-cancelled': 'false' },
-    ],
-    'cancellation-wakes-nobody': [
-      'a handler never learns of a cancellation',
-      'cancelled-jobs-stop',
-      { 'wakes-handlers': "'dead'" },
-    ],
-    'date-ignores-calendar': [
-      'a date is taken for a group time',
-      'jobs-run-at-their-date',
-      { 'job-date': 'at' },
-    ],
-    'debounce-keeps-first-value': ['a debounced put is dropped', 'last-value-runs', { debounces: 'false' }],
-    'refreshes-overlap': [
-      'a job runs beside the started one',
-      'refreshes-never-overlap',
-      { 'waits-for-started': 'false' },
-    ],
-    'job-ids-are-reversed': [
-      'jobIds are in another order',
-      'transactions-name-jobs',
-      { 'job-ids': 'jobIdsOf(result.results, written).reverse()' },
-    ],
-    'queue-has-no-limit': [
-      'a take ignores queueConcurrency',
-      'queue-concurrency-holds',
-      { 'queue-slots': 'count' },
-      12,
-    ],
-    'key-is-not-charged': [
-      'starts do not count against the rate of their key',
-      'keys-keep-their-rate',
-      { 'charges-key': 'undefined' },
-    ],
-    'drain-takes-running-jobs': [
-      'a drain removes running jobs',
-      'drains-empty-queues',
-      { 'drain-spares': 'false' },
-    ],
-    'destroy-keeps-jobs': [
-      'a deleted queue keeps its jobs',
-      'destroyed-queues-are-gone',
-      { 'deleted-parts': 'parts.slice(1)' },
-    ],
-    'dead-jobs-stay': ['a job that dies displaces none', 'dead-jobs-are-trimmed', { 'trims-dead-jobs': '0' }],
-    'errors-are-overwritten': [
-      'a job has only its last error',
-      'jobs-keep-errors',
-      { 'earlier-errors': '{ ...queue.notesOf(job.id), errors: [] }' },
-    ],
-    'idle-counts-stand-still': ['queues set no alarms', 'counts-are-true', { 'sets-no-alarm': '0' }],
-  };
 
 /** Bugs that the whole-product simulation must find. */
 export const BUGS: readonly Bug[] = [
-  ...Object.entries(QUEUE_BUGS).map(([id, [what, promise, marks, seed = 10]]) => ({
-    id,
-    seed,
-    // Without other workloads the group becomes idle, and a run is shorter.
-    ...seedsWith(({ shape }) => shape.machineVersion === null, {
-      workloads: ['queue-controls'],
-      restores: false,
-    }),
-    what,
-    marks,
-    symptom: new RegExp(`^${promise}:`),
-  })),
-  {
-    id: 'votes-drift',
-    seed: 3,
-    ...seedsWith(({ shape }) => shape.durable > 0 && shape.ephemeral > 0),
-    what: 'a restarting durable voter loses its vote to an ephemeral member, and never gets it back',
-    marks: {
-      'reserve-is-durable': 'true',
-      'voter-may-return': 'false',
-      'may-yield-vote': 'true',
-      'reclaims-vote': 'undefined',
+  ...foundBy(
+    forced(['locks'], ['close', 'hasty-close', 'close', 'hasty-close']),
+    /while its work was running/,
+    {
+      'tokens-begin-anew': {
+        what: 'Fencing tokens count the holders that a lock has had since it was free',
+        marks: { 'new-token': 'holders.size + 1' },
+        symptom: /fencing token \d+ came after/,
+      },
+      'one-too-many': {
+        what: 'A lock grants one more permit than it has',
+        file: LEASES,
+        find: 'holders.size >= permits',
+        replace: 'holders.size > permits',
+        also: [{ file: WAITERS, find: '?? 0) < permits', replace: '?? 0) <= permits' }],
+        symptom: /the log has \d holders/,
+      },
+      'close-releases-at-once': {
+        what: 'Close() releases locks while their work drains',
+        marks: { 'stops-at-close': '() => void this.release()' },
+      },
+      'close-stops-renewals': {
+        what: 'Locks are not renewed during close()',
+        seed: 2,
+        file: HELD,
+        find: '    this.#checkLease();\n    if (signal.aborted) return;',
+        replace: '    this.#checkLease();\n    if (signal.aborted || this.#shutdown.closing.aborted) return;',
+        symptom: /(lost|expired) .*without a fault/,
+      },
+      'timeout-releases': {
+        what: 'The close timeout releases the locks of work that still runs',
+        file: HELD,
+        find: '      shutdown.begin(),',
+        replace: '      shutdown.begin(),\n      onAbort([shutdown.timedOut], () => void claim.release()),',
+      },
+      'drain-has-no-locks': {
+        what: 'Draining work cannot take a lock',
+        file: SHUTDOWN,
+        find: '    this.#closing.abort(reason);',
+        replace: '    this.#closing.abort(reason);\n    this.#drained.abort(reason);',
+        symptom: /draining work could not use the API/,
+      },
+      'releases-overtake': {
+        what: 'A release overtakes the unawaited writes of its holder',
+        file: TYPED_CALLS,
+        find: "if (priority === 'renewal')",
+        replace: "if (priority !== 'normal')",
+        symptom: /an unawaited write/,
+      },
+      'fastest-wins': {
+        what: 'A free lock goes to the first request that reaches the log',
+        marks: { 'waiter-ahead': 'null' },
+        symptom: /overtook|starved/,
+      },
+      'next-loses-rank': {
+        what: 'The second waiter of a process counts as arriving when it becomes the first',
+        file: LOCAL_WAITERS,
+        find: '    if (!place.isFirst()) await place.untilFirst(deadline);',
+        replace:
+          '    if (!place.isFirst()) await place.untilFirst(deadline);\n    waiter.since = this.#client.time();',
+        symptom: /overtook|starved/,
+      },
     },
-    symptom: /^(durable-members-vote|members-recover|majority-makes-progress):/,
-  },
-  {
-    id: 'voter-takes-its-vote-along',
-    seed: 30,
-    ...seedsWith(({ shape, faults }) => shape.durable === 0 && faults.includes('scale')),
-    what: 'an ephemeral voter without a replacement closes with its vote',
-    marks: { 'shrinks-voters': 'false' },
-    symptom: /^members-recover:/,
-  },
-  {
-    id: 'watch-resumes-in-dropped-entry',
-    seed: 3,
-    ...seedsWith(({ workloads }) => workloads.includes('imports')),
-    what: 'a watch resumes in the middle of an entry whose first changes the node has dropped',
-    marks: { 'lost-moves-forward': 'true' },
-    symptom: /^watches-miss-nothing:/,
-  },
-  {
-    id: 'watch-resumes-in-other-history',
-    seed: 34,
-    // Few runs reach this bug. Without other workloads they are short, and stay the same when those workloads change.
-    ...seedsWith(({ restores }) => restores, { workloads: ['watches'] }),
-    what: 'a watch resumes after a restore at a position of the old cluster',
-    marks: { 'position-is-foreign': 'false' },
-    symptom: /^watches-miss-nothing:/,
-  },
-  {
-    id: 'sole-voter-logs-no-jump',
-    seed: 357,
-    ...seedsWith(({ shape, workloads }) => shape.durable === 1 && workloads.includes('locks')),
-    what: 'a sole voter that restarts with a wrong clock ends the leases of its clients',
-    marks: { 'leases-are-orphaned': 'true' },
-    symptom: /^(one-lock-holder|leases-last):/,
-  },
-  {
-    id: 'calendar-stays-ahead',
-    seed: 90,
-    ...seedsWith(
-      ({ workloads, faults }) => workloads.includes('schedules') && faults.includes('wrong-clock'),
+  ),
+  ...foundBy(
+    forced(['locks'], ['burst', 'clock-jump', 'dead-waiter', 'burst', 'dead-waiter']),
+    /at once|without a fault/,
+    {
+      'time-jump-ends-leases': {
+        what: 'A leader does not log a jump of group time',
+        file: 'packages/raft/src/engine/time-jumps.ts',
+        find: 'if (stamp <= ceiling) return null;',
+        replace: 'if (stamp <= ceiling + 3_600_000) return null;',
+      },
+      'renewals-queue': {
+        what: 'Renewals wait behind a burst',
+        marks: { 'renewal-lane': 'this.#ordered.execute(command, options, true)' },
+        symptom: /(lost|expired) .*without a fault/,
+      },
+      'dead-waiter-stays': {
+        what: 'A dead waiter is not evicted when its turn comes',
+        marks: { 'waiter-has-turn': 'false' },
+        symptom: /stayed free/,
+      },
+    },
+  ),
+  ...foundBy(
+    forced(['locks'], ['pause'], { maxDelayMs: 40 }, { lanes: 3 }),
+    /at once|token that is not valid/,
+    {
+      'counts-from-the-answer': {
+        what: 'A holder counts its lease from the answer instead of the request',
+        file: CLAIM,
+        find: 'this.terms.where), until };',
+        replace: 'this.terms.where), until: this.client.clock.now() + this.terms.ttlMs };',
+      },
+      'renews-what-was-lost': {
+        what: 'A late renewal acquires the lock again, with a token that its holder does not know',
+        marks: { 'renewal-of-lost-lease': "''" },
+        symptom: /a renewal revived/,
+      },
+    },
+  ),
+  ...foundBy(forced(['locks'], ['pause', 'burst', 'burst'], CLIENTS), /at once|token that is not valid/, {
+    'clock-stops-in-sleep': {
+      what: 'The time for which a client has slept does not count against its leases',
+      marks: { 'slept-time': '0' },
+    },
+    'renewals-wait-in-line': {
+      what: 'A client sends lease renewals behind its other calls',
+      marks: { 'is-renewal': 'false' },
+      symptom: /(lost|expired).* without a fault/,
+    },
+  }),
+  ...foundBy(
+    forced(['locks'], ['wrong-clock'], { ...CLIENTS, durable: 1 }),
+    /^(one-lock-holder|leases-last):/,
+    {
+      'sole-voter-logs-no-jump': {
+        what: 'A sole voter that restarts with a wrong clock ends the leases of its clients',
+        marks: { 'leases-are-orphaned': 'true' },
+      },
+    },
+  ),
+  ...foundBy(
+    forced(['jobs'], ['close', 'hasty-close', 'hasty-close', 'hasty-close', 'hasty-close']),
+    /was charged/,
+    {
+      'close-aborts-jobs': {
+        what: 'Job.signal aborts when close() begins',
+        marks: { 'aborts-job': 'shutdown.closing' },
+        symptom: /signal of job \d+ aborted/,
+      },
+      'timeout-frees-jobs': {
+        what: 'The close timeout hands a job that still runs to the next worker at once',
+        marks: { 'rest-of-lease': '0' },
+        symptom: /ran again within its lease/,
+      },
+      'close-charges-attempt': {
+        what: 'A job that a shutdown interrupts is charged an attempt',
+        marks: { 'hands-back': "'again'" },
+      },
+      'close-acknowledges': {
+        what: 'A job that the close timeout interrupts is acknowledged',
+        marks: { 'interrupted-job': 'lease.done({})' },
+        symptom: /unfinished job was acknowledged/,
+      },
+    },
+  ),
+  ...foundBy(
+    forced(['jobs'], ['poison-job', 'clock-jump', 'burst', 'burst'], { maxDelayMs: 40 }),
+    /was charged/,
+    {
+      'extensions-queue': {
+        what: 'Extensions of job leases wait behind a burst',
+        file: 'packages/keyspace/src/machine/client-facts.ts',
+        find: "  settle: { renews: { how: 'keep' } },\n",
+        replace: '',
+        symptom: /without a fault/,
+      },
+      'no-isolation': {
+        what: 'A suspect job runs with its neighbours',
+        seed: 2,
+        marks: { 'job-is-trusted': 'true' },
+        symptom: /(healthy|flaky) job \d+ is in the dead-letter queue/,
+      },
+      'lost-lease-is-failure': {
+        what: 'A lost lease is charged as a failure',
+        marks: { 'lost-lease-count': '0' },
+      },
+      'jump-ends-job-leases': {
+        what: 'A jump of group time ends the leases of jobs',
+        file: 'packages/keyspace/src/types/jobs/take.ts',
+        find: 'end + ms',
+        replace: 'end',
+        symptom: /without a fault|at once/,
+      },
+    },
+  ),
+  ...foundBy(forced(['transactions'], ['stampede']), /attempts|without a fault/, {
+    'conflicts-take-no-lock': {
+      what: 'A process that keeps losing a conflict never takes the fair lock',
+      marks: { 'conflict-count': '0' },
+    },
+    'conflicts-do-not-queue': {
+      what: 'Transactions of one process that conflict do not take turns',
+      file: TURN,
+      find: '    await place.untilFirst(this.deadline);\n',
+      replace: '',
+    },
+  }),
+  ...foundBy(forced(['watches'], ['compaction', 'compaction', 'partition']), /the next change in the log/, {
+    'at-skips-the-rest': {
+      what: 'Resuming from at skips the rest of a write with several changes',
+      marks: { 'resumed-write': 'changes.placeAfter(index)' },
+    },
+    'ordinals-restart': {
+      what: 'All changes of one write have the same position',
+      file: CHANGES,
+      find: 'index === this.#last.index ? this.#last.ordinal + 1 : 0',
+      replace: '0',
+    },
+    'snapshot-goes-unnoticed': {
+      what: 'A running watch does not notice that a snapshot has replaced the state',
+      marks: { 'first-kept-change': '-Infinity' },
+    },
+    'resumes-on-a-stale-node': {
+      what: 'A watch resumes before its process has applied the position',
+      marks: { 'applied-at-resume': 'Infinity' },
+      symptom: /the next change in the log|older state/,
+    },
+    'return-hangs': {
+      what: 'Return() waits for the next change',
+      file: ITERATOR,
+      find: '    this.close();\n    await this.#cleanup;',
+      replace: '    await this.#source?.return?.(undefined);\n    this.close();',
+      symptom: /return\(\) of a watch/,
+    },
+  }),
+  ...foundBy(
+    forced(['watches'], ['lost-replies'], CLIENTS),
+    /the next change in the log is|the log implies/,
+    {
+      'watch-resumes-now': {
+        what: 'A watch continues from the present after a reconnect',
+        marks: { 'watch-starts-now': 'subscriptions.link.isUp' },
+      },
+      'watch-resumes-at-its-start': {
+        what: 'A watch does not record the changes that it has received',
+        file: SUBSCRIPTIONS,
+        find: 'this.position = { index, ordinal };',
+        replace: '',
+        also: [
+          { file: SUBSCRIPTIONS, find: 'if (index >= this.position.index) this', replace: 'if (false) this' },
+        ],
+        symptom: /the next change in the log is/,
+      },
+    },
+  ),
+  ...foundBy(
+    forced(['watches'], ['pause'], { hasArchive: true }, { restores: true }),
+    /^watches-miss-nothing:/,
+    {
+      'watch-resumes-in-other-history': {
+        what: 'A watch resumes after a restore at a position of the old cluster',
+        seed: 2,
+        marks: { 'position-is-foreign': 'false' },
+      },
+    },
+  ),
+  ...foundBy(forced(['imports'], ['crash'], { tuning: 'default' }), /^watches-miss-nothing:/, {
+    'watch-resumes-in-dropped-entry': {
+      what: 'A watch resumes in the middle of an entry whose first changes the node has dropped',
+      marks: { 'lost-moves-forward': 'true' },
+    },
+  }),
+  ...foundBy(forced(['job-limits'], ['queue-pause', 'queue-pause']), /after the queue was resumed/, {
+    'resume-wakes-nobody': {
+      what: 'Workers do not observe the settings of their queue',
+      marks: { 'wakes-workers': "'jobs'" },
+    },
+    'result-wakes-nobody': {
+      what: 'Producers do not observe outcomes',
+      marks: { 'wakes-producers': "'dead'" },
+      symptom: /the awaited results/,
+    },
+    'admitted-job-keeps-its-place': {
+      what: "A key's next job is as old as its put, and overtakes other keys",
+      seed: 2,
+      file: 'packages/keyspace/src/types/jobs/stored-queue.ts',
+      find: 'as JobRecord, { hasSlot: true }), this.time)',
+      replace: 'as JobRecord, { hasSlot: true }), createdAt(id))',
+      symptom: /starves/,
+    },
+    'limiter-allows-one-more': {
+      what: 'The rate limiter ignores the cost of the request',
+      marks: { 'cost-of-request': '0' },
+      symptom: /rate limiter is wrong/,
+    },
+    'worker-ignores-its-limits': {
+      what: 'A worker takes jobs without storing its rate',
+      marks: { 'worker-limits': '[]' },
+      symptom: /exceeded the rate/,
+    },
+  }),
+  ...foundBy(forced(['job-features'], ['crash']), /higher priority/, {
+    'ignores-priority': {
+      what: 'Jobs are taken in the order in which they were put',
+      marks: { 'job-priority': '0' },
+    },
+    'keeps-dedup-key': {
+      what: 'A job that has ended keeps its deduplication key',
+      marks: { 'frees-dedup-key': 'null' },
+      symptom: /deduplication/,
+    },
+    'retries-unrecoverable': {
+      what: 'An UnrecoverableError is retried',
+      marks: { 'is-unrecoverable': 'false' },
+      symptom: /is retried after/,
+    },
+    'late-result-counts': {
+      what: 'A handler that returns after its time limit completes the job',
+      marks: { 'is-overdue': 'undefined' },
+      symptom: /after its time limit/,
+    },
+    'events-resume-at-the-end': {
+      what: 'A reader that resumes skips the events that it has missed',
+      marks: { 'first-event': 'last' },
+      symptom: /the events/,
+    },
+  }),
+  ...foundBy(
+    forced(
+      ['registers'],
+      ['lost-replies', 'session-eviction', 'session-eviction', 'full-node', 'lagging-nodes', 'bulk-write'],
+      CLIENTS,
     ),
-    what: 'schedules stay ahead after wrong clocks were corrected',
-    marks: { 'has-calendar': 'false' },
-    symptom: /^schedules-follow-clocks:/,
-  },
-  {
-    id: 'stored-schedules-stay-ahead',
-    seed: 35,
-    ...seedsWith(
-      ({ workloads, faults }) => workloads.includes('schedules') && faults.includes('wrong-clock'),
-    ),
-    what: 'stored schedules stall after wrong clocks were corrected',
-    marks: { 'sweeps-corrections': 'false' },
-    symptom: /^schedules-follow-clocks:/,
-  },
-  {
-    id: 'latest-replaces-run-by-hand',
-    seed: 11,
-    ...seedsWith(({ workloads }) => workloads.includes('schedules')),
-    what: "overlap: 'latest' cancels a run that was requested by hand",
-    marks: { 'run-is-occurrence': 'OCCURRENCE' },
-    symptom: /^one-job-per-occurrence:/,
-  },
-  {
-    id: 'stored-schedules-need-memory',
-    seed: 39,
-    ...seedsWith(({ workloads, shape }) => workloads.includes('schedules') && shape.hasMemoryLimit === true),
-    what: 'stored schedules put no jobs while memory is full',
-    marks: { 'bulk-share': '0' },
-    symptom: /^full-memory-drains:/,
-  },
-  {
-    id: 'client-stays-without-leader',
-    seed: 58,
-    ...seedsWith(({ shape }) => shape.hasBalancer === true),
-    what: 'a client behind a balancer stays on a node without a leader',
-    marks: { 'drops-leaderless-node': 'null' },
-    symptom: /^clients-move-on:/,
-  },
-  {
-    id: 'one-refusal-is-final',
-    seed: 13,
-    ...seedsWith(({ shape }) => shape.credential !== undefined),
-    what: 'a running client gives up at the first refusal',
-    marks: { 'refusal-is-final': "this.cluster !== ''" },
-    symptom: /^clients-keep-trying:/,
-  },
-  {
-    id: 'ticket-never-expires',
-    seed: 2,
-    ...seedsWith(({ shape }) => shape.credential === 'ticket'),
-    what: 'a node keeps serving a connection whose ticket has expired',
-    marks: { 'ticket-life': '1' },
-    symptom: /^tickets-expire:/,
-  },
-  {
-    id: 'refusal-costs-attempt',
-    seed: 23,
-    ...seedsWith(({ shape }) => shape.hasMemoryLimit === true),
-    what: 'a job dies because its handler was refused',
-    marks: { 'refusal-is-free': 'false' },
-    symptom: /^refusals-cost-no-attempt:/,
-  },
-  {
-    id: 'full-memory-stops-workers',
-    seed: 23,
-    ...seedsWith(({ shape }) => shape.hasMemoryLimit === true),
-    what: 'a transaction that completes a job is refused while memory is full',
-    marks: { 'frees-memory': 'true' },
-    symptom: /^full-memory-drains:/,
-  },
-  {
-    id: 'completions-are-unbounded',
-    seed: 15,
-    ...seedsWith(({ shape }) => shape.hasMemoryLimit === true),
-    what: 'what transactions add is not charged to the reserve',
-    marks: { 'counts-transactions': 'false' },
-    symptom: /^reserve-is-bounded:/,
-  },
-  {
-    id: 'holders-have-no-share',
-    seed: 5,
-    ...seedsWith(({ shape }) => shape.hasGreedyHolder === true),
-    what: 'a ticket holder may use as much as a client with a password',
-    marks: { 'has-share': 'false' },
-    symptom: /^shares-hold:/,
-  },
+    /applied twice/,
+    {
+      'resent-in-a-new-session': {
+        what: 'The writes of an evicted session are sent again in a new one',
+        file: CALLS,
+        find: "      this.#fail(call, new SmaltiError('SESSION_UNKNOWN', message, { outcome: 'unknown' }));\n",
+        replace: '      call.lane.waiting.add(call);\n',
+      },
+      'new-number-on-resend': {
+        what: 'A write that is resent is followed by a copy with a new number',
+        file: CALLS,
+        find: 'for (const call of this.#sent.values()) this.#transmit(call, false);',
+        replace: `for (const call of this.#sent.values()) this.#transmit(call, false);
+    for (const { spec, sequence } of [...this.#sent.values()]) if (sequence > 0) this.call(spec).catch(() => {});`,
+      },
+      'timeout-means-not-applied': {
+        what: 'A write that is given up after it was sent counts as not applied',
+        marks: { 'call-state': "'waiting'" },
+        symptom: /failed as not applied/,
+      },
+      'refusal-is-final': {
+        what: 'A node that refuses a resent write does not pass on that another node has applied it',
+        marks: { 'applied-elsewhere': "outcome.applied && code === 'ABORTED'" },
+        symptom: /failed as not applied/,
+      },
+      'write-passes-read': {
+        what: 'A node does not order a write after the earlier reads of its connection',
+        marks: { 'write-is-first': 'false' },
+        symptom: /called after it/,
+      },
+      'resent-read-sees-later-write': {
+        what: 'A resent read is delivered although a later write has overtaken it',
+        file: CALLS,
+        find: 'const { id, spec, rivals } = call;',
+        replace: 'const { id, spec } = call; const rivals = [];',
+        symptom: /called after it/,
+      },
+      'accepts-a-node-that-is-behind': {
+        what: 'A client reads from a node that has applied less than the client has seen',
+        seed: 2,
+        file: LINK,
+        find: 'seen: this.seen',
+        replace: 'seen: 0',
+        also: [{ file: LINK, find: 'if (frame.applied < this.seen) throw', replace: 'if (false) throw' }],
+        symptom: /went back in time/,
+      },
+      'conditions-always-hold': {
+        what: 'A read-only transaction does not check that its reads belong to one state',
+        marks: { 'condition-holds': 'true' },
+        symptom: /half of a write/,
+      },
+      'answer-before-the-mirror': {
+        what: 'A write resolves before the mirrors of its client include it',
+        marks: { 'is-mirrored': 'true' },
+        symptom: /behind its own write/,
+      },
+      'caught-up-without-credit': {
+        what: 'A node reports a feed as caught up while changes wait for credit',
+        marks: { 'done-without-credit': 'true' },
+        symptom: /behind its own write/,
+      },
+    },
+  ),
+  ...foundBy(
+    forced(['registers'], Array(8).fill('silent-node'), CLIENTS),
+    /no write of \S+ succeeds|did not leave a node|without a fault/,
+    {
+      'no-fill-after-giving-up': {
+        what: 'A write that was given up is not resent as a fill, so its number stays unused',
+        seed: 3,
+        file: CALLS,
+        find: "if (kind === 'write') later.push(call);",
+        replace: "if (kind === 'write' && !call.isSettled) later.push(call);",
+      },
+    },
+  ),
+  ...foundBy(forced([], ['silent-node', 'leaderless-node', 'missed-wake'], CLIENTS), /^clients-move-on:/, {
+    'stays-with-a-silent-node': {
+      what: 'A client waits for the operating system to report a dead connection',
+      marks: { 'drops-silent-node': 'null' },
+      symptom: /did not leave a node that is silent/,
+    },
+    'stays-without-a-leader': {
+      what: 'A client stays with a node that has no leader',
+      marks: { 'drops-leaderless-node': 'null' },
+      symptom: /did not leave a node that has no leader/,
+    },
+    'observation-starts-empty': {
+      what: 'A node sends the state of a queue only once it changes',
+      marks: { 'first-state-is-due': 'false' },
+      symptom: /a worker to wake/,
+    },
+  }),
+  ...foundBy(forced(['queue-controls'], ['pause']), /^jobs-run:/, {
+    'postponed-job-is-due': {
+      what: 'A postponed job runs at once',
+      marks: { postponement: '0' },
+      symptom: /^postponing-is-free:/,
+    },
+    'timed-pause-is-shortened': {
+      what: 'A short pause ends a longer one',
+      marks: { 'longest-pause': 'pauseEnd' },
+      symptom: /^timed-pauses-hold:/,
+    },
+    'cancelled-job-is-retried': {
+      what: 'A cancelled job runs again',
+      seed: 2,
+      marks: { 'stays-cancelled': 'false' },
+      symptom: /^cancelled-jobs-stop:/,
+    },
+    'cancellation-wakes-nobody': {
+      what: 'A handler never learns of a cancellation',
+      marks: { 'wakes-handlers': "'dead'" },
+      symptom: /^cancelled-jobs-stop:/,
+    },
+    'debounce-keeps-first-value': {
+      what: 'A debounced put is dropped',
+      marks: { debounces: 'false' },
+      symptom: /^last-value-runs:/,
+    },
+    'refreshes-overlap': {
+      what: 'a job runs beside the started one',
+      marks: { 'waits-for-started': 'false' },
+      symptom: /^refreshes-never-overlap:/,
+    },
+    'job-ids-are-reversed': {
+      what: 'jobIds are in another order',
+      marks: { 'job-ids': 'jobIdsOf(result.results, written).reverse()' },
+      symptom: /^transactions-name-jobs:/,
+    },
+    'queue-has-no-limit': {
+      what: 'A take ignores queueConcurrency',
+      marks: { 'queue-slots': 'count' },
+      symptom: /^queue-concurrency-holds:/,
+    },
+    'key-is-not-charged': {
+      what: 'Starts do not count against the rate of their key',
+      marks: { 'charges-key': 'undefined' },
+      symptom: /^keys-keep-their-rate:/,
+    },
+    'drain-takes-running-jobs': {
+      what: 'A drain removes running jobs',
+      marks: { 'drain-spares': 'false' },
+      symptom: /^drains-empty-queues:/,
+    },
+    'destroy-keeps-jobs': {
+      what: 'A deleted queue keeps its jobs',
+      marks: { 'deleted-parts': 'parts.slice(1)' },
+      symptom: /^destroyed-queues-are-gone:/,
+    },
+    'dead-jobs-stay': {
+      what: 'A job that dies displaces none',
+      marks: { 'trims-dead-jobs': '0' },
+      symptom: /^dead-jobs-are-trimmed:/,
+    },
+    'errors-are-overwritten': {
+      what: 'A job has only its last error',
+      marks: { 'earlier-errors': '{ ...queue.notesOf(job.id), errors: [] }' },
+      symptom: /^jobs-keep-errors:/,
+    },
+    'idle-counts-stand-still': {
+      what: 'Queues set no alarms',
+      marks: { 'sets-no-alarm': '0' },
+      symptom: /^counts-are-true:/,
+    },
+  }),
+  ...foundBy(forced(['queue-controls'], ['clock-jump']), /^jobs-run-at-their-date:/, {
+    'date-ignores-calendar': {
+      what: 'A date is taken for a group time',
+      marks: { 'job-date': 'at' },
+    },
+  }),
+  ...foundBy(forced(['schedules'], ['crash']), /^one-job-per-occurrence:/, {
+    'fires-without-comparing': {
+      what: 'Each process enqueues the occurrence',
+      marks: { 'fires-pending-occurrence': 'at' },
+      symptom: /has the jobs/,
+    },
+    'failover-loses-occurrences': {
+      what: 'The next occurrence is computed from the current time',
+      seed: 2,
+      marks: { 'schedule-grace': '0' },
+      symptom: /has not run/,
+    },
+    'latest-replaces-run-by-hand': {
+      what: "overlap: 'latest' cancels a run that was requested by hand",
+      marks: { 'run-is-occurrence': 'OCCURRENCE' },
+    },
+  }),
+  ...foundBy(forced(['schedules'], ['wrong-clock'], { durable: 1 }), /^schedules-follow-clocks:/, {
+    'calendar-stays-ahead': {
+      what: 'Schedules stay ahead after wrong clocks were corrected',
+      seed: 2,
+      marks: { 'has-calendar': 'false' },
+    },
+    'stored-schedules-stay-ahead': {
+      what: 'Stored schedules stall after wrong clocks were corrected',
+      seed: 2,
+      marks: { 'sweeps-corrections': 'false' },
+    },
+  }),
+  ...foundBy(forced(['schedules'], [], { hasMemoryLimit: true }), /^full-memory-drains:/, {
+    'stored-schedules-need-memory': {
+      what: 'Stored schedules put no jobs while memory is full',
+      marks: { 'bulk-share': '0' },
+    },
+  }),
+  ...foundBy(forced(['backlog'], [], { hasMemoryLimit: true }), /^full-memory-drains:/, {
+    'refusal-costs-attempt': {
+      what: 'A job dies because its handler was refused',
+      marks: { 'refusal-is-free': 'false' },
+      symptom: /^refusals-cost-no-attempt:/,
+    },
+    'full-memory-stops-workers': {
+      what: 'A transaction that completes a job is refused while memory is full',
+      marks: { 'frees-memory': 'true' },
+    },
+    'completions-are-unbounded': {
+      what: 'What transactions add is not charged to the reserve',
+      marks: { 'counts-transactions': 'false' },
+      symptom: /^reserve-is-bounded:/,
+    },
+  }),
+  ...foundBy(
+    forced([], ['deploy'], { ephemeral: 2 }),
+    /^(durable-members-vote|members-recover|majority-makes-progress):/,
+    {
+      'votes-drift': {
+        what: 'A restarting durable voter loses its vote to an ephemeral member, and never gets it back',
+        marks: {
+          'reserve-is-durable': 'true',
+          'voter-may-return': 'false',
+          'may-yield-vote': 'true',
+          'reclaims-vote': 'undefined',
+        },
+      },
+    },
+  ),
+  ...foundBy(forced([], ['scale'], { durable: 0, ephemeral: 3 }), /^members-recover:/, {
+    'voter-takes-its-vote-along': {
+      what: 'An ephemeral voter without a replacement closes with its vote',
+      marks: { 'shrinks-voters': 'false' },
+    },
+  }),
+  ...foundBy(forced([], ['partition'], { ...CLIENTS, hasBalancer: true }), /^clients-move-on:/, {
+    'client-stays-without-leader': {
+      what: 'A client behind a balancer stays on a node without a leader',
+      seed: 2,
+      marks: { 'drops-leaderless-node': 'null' },
+    },
+  }),
+  ...foundBy(forced([], ['bad-credentials'], { ...CLIENTS, credential: 'ticket' }), /^clients-keep-trying:/, {
+    'one-refusal-is-final': {
+      what: 'A running client gives up at the first refusal',
+      marks: { 'refusal-is-final': "this.cluster !== ''" },
+    },
+    'ticket-never-expires': {
+      what: 'A node keeps serving a connection whose ticket has expired',
+      marks: { 'ticket-life': '1' },
+      symptom: /^tickets-expire:/,
+    },
+    'subscription-keeps-share': {
+      what: "A subscription that has ended still counts against its ticket's share",
+      file: 'packages/server/src/client/client-views.ts',
+      find: '    subscription?.release?.();\n',
+      replace: '',
+      symptom: /^nothing-is-left:.* a share of/,
+    },
+  }),
+  ...foundBy(
+    forced([], [], { ...CLIENTS, tuning: 'default', credential: 'password', hasGreedyHolder: true }),
+    /^shares-hold:/,
+    {
+      'holders-have-no-share': {
+        what: 'A ticket holder may use as much as a client with a password',
+        marks: { 'has-share': 'false' },
+      },
+    },
+  ),
+  ...foundBy(forced(['jobs'], []), /^nothing-is-left:.* the lease ".jobs/, {
+    'given-back-job-keeps-lease': {
+      what: 'A job that is given back keeps its lease',
+      marks: { 'hands-back': "'keep', this.terms.leaseMs" },
+    },
+  }),
+  ...foundBy(forced([], ['burst']), /^nothing-is-left:/, {
+    'expired-call-keeps-memory': {
+      what: 'A write that times out in the queue of waiting calls keeps its memory reserved',
+      file: 'packages/node/src/gateway/call-queue.ts',
+      find: '    if (verdict?.refused === null) gateway.release(verdict);\n',
+      replace: '',
+      symptom: /^nothing-is-left:.* memory reservation/,
+    },
+  }),
+  ...foundBy(forced(['locks', 'watches'], []), /^nothing-is-left:/, {
+    'closing-holder-keeps-lock': {
+      what: 'A lock that is released during close() stays in the state',
+      file: HELD,
+      find: 'void this.#shutdown.track(this.#claim.release()).then(',
+      replace: 'void (this.#shutdown.closing.aborted ? Promise.resolve() : this.#claim.release()).then(',
+      symptom: /^nothing-is-left:.* the lease "l/,
+    },
+    'leaving-waiter-stays': {
+      what: 'A process that stops waiting for a lock stays registered',
+      file: LOCAL_WAITERS,
+      find: 'if (isStale && line.shared.mayExist) {',
+      replace: 'if (false) {',
+      symptom: /^nothing-is-left:.* a waiter for/,
+    },
+    'checkpoint-keeps-lease': {
+      what: 'A checkpoint that has been stored keeps its chunks leased',
+      file: 'packages/raft/src/checkpoints/cutting.ts',
+      find: '    job.lease?.release();\n    job.captured.release();',
+      replace: '    job.captured.release();',
+      symptom: /^nothing-is-left:.* a checkpoint lease/,
+    },
+    'closed-watch-follows': {
+      what: 'A watch that has ended still follows its key',
+      file: 'packages/collections/src/typed/local-view.ts',
+      find: '    this.#unfollow?.();\n',
+      replace: '',
+      symptom: /^nothing-is-left:.* a subscription to "items"/,
+    },
+  }),
+  ...foundBy(forced(['watches', 'topics', 'job-features'], ['lost-replies'], CLIENTS), /^nothing-is-left:/, {
+    'closed-events-observe': {
+      what: 'A reader of job events that has ended still observes its queue',
+      file: 'packages/collections/src/queue/events.ts',
+      find: '  onAbort([closed], () => observation.close());\n',
+      replace: '',
+      symptom: /^nothing-is-left:.* a subscription to ".features"/,
+    },
+    'cancel-skips-views': {
+      what: 'A node ignores that a client cancels a watch',
+      file: CONNECTION,
+      find: 'of [views, this.#topics]',
+      replace: 'of [this.#topics]',
+      symptom: /^nothing-is-left:.* a subscription to "items"/,
+    },
+    'cancel-skips-topics': {
+      what: 'A node ignores that a client leaves a topic',
+      file: CONNECTION,
+      find: 'of [views, this.#topics]',
+      replace: 'of [views]',
+      symptom: /^nothing-is-left:.* a subscription to a topic/,
+    },
+    'lost-connection-keeps-views': {
+      what: 'A connection that has ended keeps its watches',
+      file: CONNECTION,
+      find: '    this.#views.close();\n',
+      replace: '',
+      symptom: /^nothing-is-left:.* a subscription to "items"/,
+    },
+  }),
 ];

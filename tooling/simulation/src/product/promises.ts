@@ -2,14 +2,22 @@
 export const PROMISES = {
   linearizable:
     'Reads and writes are linearizable, an acknowledged write is never lost, and a write is applied at most once.',
+  'calls-keep-order':
+    'The calls of a process take effect in call order, and its weak reads and mirrors never go back in time.',
+  'calls-succeed':
+    'Without a fault, no call fails, even beside bursts, contention and members that close gracefully.',
   serializable: 'A transaction sees one state, and applies all of its writes or none.',
   'one-lock-holder':
     'A lock is not granted while as many holders as it has permits still pass `held.check()`.',
   'fencing-tokens-increase': "Each holder's fencing token is greater than all before.",
   'leases-last': 'A wrong wall clock does not shorten a lease.',
   'locks-are-freed': 'A lock is freed when its holder releases it, or stops renewing it for its TTL.',
+  'leases-are-kept': 'Without a fault, no lock and no job loses its lease.',
+  'locks-are-fair': 'Waiters get a lock in order of arrival, and a dead waiter delays them only briefly.',
   'jobs-run': 'An acknowledged job runs until it completes, and a refused one never runs.',
   'jobs-complete-once': 'The writes of a transaction with `tx.done(job)` are applied at most once.',
+  'jobs-die-for-cause':
+    "Only a handler's own errors count as failures, and only a job that fails or kills its worker every time dies.",
   'jobs-keep-limits': 'The keys of a queue keep their order and take turns, and no rate is exceeded.',
   'jobs-keep-options':
     'Priorities, deduplication and time limits hold, and results and events match the jobs.',
@@ -51,6 +59,10 @@ export const PROMISES = {
   'tickets-expire': "At the expiry of a ticket, by the node's clock, the node ends the connection.",
   'shares-hold': 'Ticket holders cannot take what members and clients with a password need.',
   'close-ends': '`close()` ends, with or without a majority.',
+  'close-drains':
+    '`close()` waits for the work under locks and jobs until its timeout, and gives nothing back while that work runs.',
+  'nothing-is-left':
+    'Work that has ended leaves no memory reservation, lease, waiter or subscription behind.',
   'no-unexpected-error': 'A fault causes only the documented errors of an outage, and stops no node.',
 } as const;
 

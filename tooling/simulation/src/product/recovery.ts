@@ -3,9 +3,8 @@ import type { Smalti } from 'smalti';
 import type { TestNode } from 'smalti/internal';
 import { App } from './app.ts';
 import { type Cluster, statusOf } from './cluster.ts';
+import { MAX_RECOVERY_MS } from './world.ts';
 
-/** A leader replaces an unreachable voter after a minute, so a recovery may take longer than that. */
-export const MAX_RECOVERY_MS = 120_000;
 const MAX_PROGRESS_MS = 60_000;
 
 /** Heals the links and processes of a majority, and leaves every other fault as it is. */
@@ -71,6 +70,7 @@ export async function healAll(cluster: Cluster): Promise<void> {
     for (const other of hosts) world.sim.network.setDirection(id, other.id, {});
   }
   await Promise.all(hosts.map((host) => cluster.revive(host)));
+  cluster.calm.forgetFaults();
 }
 
 /** Waits until the group has all its members and voters, and every member is online. Replaces the ephemeral members that are gone. */

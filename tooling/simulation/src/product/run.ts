@@ -5,11 +5,12 @@ import { checkReplay, demandBackup, pickPoint, restore, verifyBackups } from './
 import { Cluster, statusOf } from './cluster.ts';
 import { withstandGreedyHolder } from './greedy-holder.ts';
 import { FAULTS, type Fault, type Plan, WORKLOADS, type Workload } from './plan.ts';
-import { demandProgressOfMajority, demandWholeGroup, healAll, MAX_RECOVERY_MS } from './recovery.ts';
+import { demandProgressOfMajority, demandWholeGroup, healAll } from './recovery.ts';
+import { checkRest, possibleOrphans } from './rest.ts';
 import { preload, withVirtualGlobals } from './virtual-globals.ts';
-import { World } from './world.ts';
+import { MAX_RECOVERY_MS, World } from './world.ts';
 
-/** Faults are injected until both of these are reached. */
+/** Overlapping faults are injected until both of these are reached. */
 const MIN_FAULTS_MS = 60_000;
 const MIN_FAULTS = 3;
 /** How long the applications go on after the faults. */
@@ -20,13 +21,8 @@ const MAX_RUN_MS = 3_600_000;
 // A node imports this module when it starts with an archive.
 await preload('@smalti/node', 'archive/node-archive');
 
-/** Runs a generated plan. */
-export function runPlan(plan: Plan): Promise<World> {
-  return runWorld(plan, runClusters);
-}
-
-/** Runs `operate` until its end or the first violation. Only one run may be in progress in a process. */
-export async function runWorld(plan: Plan, operate: (world: World) => Promise<void>): Promise<World> {
+/** Runs a plan until its end or the first violation. Only one run may be in progress in a process. */
+export async function runPlan(plan: Plan): Promise<World> {
   const world = new World(plan);
   const { sim, hosts } = world;
   sim.network.set({ delay: [0.1, plan.shape.maxDelayMs] });
@@ -34,7 +30,7 @@ export async function runWorld(plan: Plan, operate: (world: World) => Promise<vo
   const thrown = (error: unknown) => world.fail('no-unexpected-error', `uncaught: ${describe(error)}`);
   process.on('unhandledRejection', thrown);
   await withVirtualGlobals(world, async () => {
-    const ended = Promise.race([operate(world).catch(thrown), world.failed]);
+    const ended = Promise.race([runClusters(world).catch(thrown), world.failed]);
     void hosts.time.drive(ended);
     await ended;
     world.end();
@@ -70,46 +66,96 @@ async function runClusters(world: World): Promise<void> {
 }
 
 async function runCluster(cluster: Cluster): Promise<void> {
-  const { world, shape } = cluster;
+  const { world, shape, calm } = cluster;
+  const { plan } = world;
   for (const node of cluster.nodes) await cluster.start(node);
   await demandWholeGroup(cluster);
   if (shape.hasGreedyHolder) await withstandGreedyHolder(cluster);
   for (let i = 1; i <= shape.clients; i++) await cluster.start(cluster.addClient(`${cluster.prefix}c${i}`));
 
-  await injectFaults(cluster);
-  if (world.plan.isLiveness) await demandProgressOfMajority(cluster);
+  void calm.watch();
+  // A restored cluster is spared the solo faults, to keep the run short.
+  const solos = cluster.prefix === '' ? soloFaultsOf(world) : [];
+  // Liveness mode freezes the overlapping faults, so they come last.
+  const early = solos.splice(0, plan.isLiveness ? solos.length : world.random.below(solos.length + 1));
+  for (const name of early) await injectSolo(cluster, name);
+  if (early.length > 0) await calm.recover();
+  await injectOverlapping(cluster);
+  if (plan.isLiveness) await demandProgressOfMajority(cluster);
   await healAll(cluster);
   await demandWholeGroup(cluster);
+  for (const name of solos) await injectSolo(cluster, name);
+  await calm.recover();
+
+  const orphans = possibleOrphans(cluster);
   await world.sleep(CALM_MS);
-  await checkWorkloads(cluster);
+  for (const workload of cluster.workloads) await workload.checkProgress?.();
+  await checkRest(cluster, await checkWorkloads(cluster), orphans);
   for (const host of [...cluster.clients, ...cluster.nodes]) host.crash();
 }
 
-/** Injects faults in parallel lanes. In liveness mode, it returns while some of them last. */
-async function injectFaults(cluster: Cluster): Promise<void> {
+/** Returns the plan's solo faults in random order. An upgrade comes halfway, or before the first fault that needs it. */
+function soloFaultsOf({ plan, random }: World): string[] {
+  const names = random.shuffle(
+    plan.faults.filter((name) => name !== 'upgrade' && faultOf(name).solo !== undefined),
+  );
+  const isDue = (name: string, place: number) =>
+    2 * place >= names.length || faultOf(name).since !== undefined;
+  const place = names.findIndex(isDue);
+  return plan.faults.includes('upgrade') ? names.toSpliced(Math.max(0, place), 0, 'upgrade') : names;
+}
+
+async function injectSolo(cluster: Cluster, name: string): Promise<void> {
+  const { world, calm } = cluster;
+  await calm.recover();
+  await world.sleep(world.random.between(1_000, 4_000));
+  cluster.hasSoloFault = true;
+  await world.within('members-recover', 2 * MAX_RECOVERY_MS, `the end of ${name}`, inject(cluster, name));
+  cluster.hasSoloFault = false;
+}
+
+/** Injects the other faults in parallel lanes, each at least once. In liveness mode, it returns while some of them last. */
+async function injectOverlapping(cluster: Cluster): Promise<void> {
   const { world, shape } = cluster;
   const { plan, random, sim } = world;
-  const end = sim.now + MIN_FAULTS_MS + random.between(0, 20_000);
+  const names = plan.faults.filter((name) => faultOf(name).solo === undefined);
+  if (names.length === 0) return;
+  const [end, due] = [sim.now + MIN_FAULTS_MS + random.between(0, 20_000), random.shuffle(names)];
   let injected = 0;
-  const isEnough = () => sim.now >= end && injected >= MIN_FAULTS;
+  const isEnough = () => sim.now >= end && injected >= MIN_FAULTS && due.length === 0;
   const lanes = Array.from({ length: plan.lanes }, async () => {
     while (plan.isLiveness || !isEnough()) {
       await cluster.hold(500, 10_000);
-      const name = random.pick(plan.faults);
-      world.note('fault', name);
-      world.count(`fault ${name}`);
+      const isDue = due.length > 0;
+      const name = due.shift() ?? random.pick(names);
       injected += 1;
-      await (FAULTS.get(name) as Fault).inject(cluster);
+      if (!(await inject(cluster, name)) && isDue) due.push(name);
       // A second fault could take the majority of the ephemeral voters for good.
       if (shape.durable === 0) await demandWholeGroup(cluster);
     }
   });
   if (plan.isLiveness) while (!isEnough()) await world.sleep(random.between(0, 1_000));
   else await Promise.all(lanes);
-  cluster.isFrozen = true;
+  cluster.isFrozen = plan.isLiveness;
 }
 
-async function checkWorkloads(cluster: Cluster): Promise<void> {
+/** Returns false if the fault has found nothing to do. It is counted first, because a frozen fault never returns. */
+async function inject(cluster: Cluster, name: string): Promise<boolean> {
+  const [{ world, calm }, fault] = [cluster, faultOf(name)];
+  world.note('fault', name);
+  world.count(`fault ${name}`);
+  const run = () => fault.inject(cluster);
+  const wasInjected = (await (fault.solo === 'gentle' ? run() : calm.suspend(run))) !== false;
+  if (!wasInjected) world.count(`fault ${name}`, -1);
+  return wasInjected;
+}
+
+function faultOf(name: string): Fault {
+  return FAULTS.get(name) as Fault;
+}
+
+/** Returns the process that has run the checks. */
+async function checkWorkloads(cluster: Cluster): Promise<App> {
   const { world } = cluster;
   cluster.isChecking = true;
   await world.demand('members-recover', MAX_RECOVERY_MS, () => {
@@ -128,4 +174,5 @@ async function checkWorkloads(cluster: Cluster): Promise<void> {
   await smalti.group.checkpoints.take();
   await world.sleep(1_000);
   if (cluster.shape.hasArchive) await demandBackup(world, statusOf(node)?.cluster ?? '', at);
+  return app;
 }

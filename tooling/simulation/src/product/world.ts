@@ -5,6 +5,8 @@ import { TestHosts } from 'smalti/internal';
 import type { Plan } from './plan.ts';
 import type { PromiseName, Violation } from './promises.ts';
 
+/** A leader replaces an unreachable voter after a minute, so a recovery may take longer than that. */
+export const MAX_RECOVERY_MS = 120_000;
 const WALL_START = Date.UTC(2030, 0, 1);
 const POLL_MS = 100;
 const MAX_FIELDS_LENGTH = 200;
@@ -67,8 +69,8 @@ export class World {
     this.timeline.push(`${(this.sim.now / 1_000).toFixed(3).padStart(9)} s  ${source.padEnd(8)} ${text}`);
   }
 
-  count(name: string): void {
-    this.counts.set(name, (this.counts.get(name) ?? 0) + 1);
+  count(name: string, times = 1): void {
+    this.counts.set(name, (this.counts.get(name) ?? 0) + times);
   }
 
   /** Ends the run with a violation. */
@@ -92,6 +94,14 @@ export class World {
       }
       await this.sleep(POLL_MS);
     }
+  }
+
+  /** Returns the result of `work`. The run fails if that takes longer than `limitMs`. */
+  async within<T>(promise: PromiseName, limitMs: number, what: string, work: Promise<T>): Promise<T> {
+    const timer = this.sim.schedule(limitMs, 'limit', () =>
+      this.fail(promise, `timed out after ${limitMs / 1_000} s waiting for ${what}`),
+    );
+    return await work.finally(() => timer.cancel());
   }
 
   /** Returns a logger that writes to the timeline. No fault of this simulation may cause a message at level `error`. */

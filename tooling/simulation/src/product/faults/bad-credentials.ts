@@ -23,6 +23,7 @@ export const fault: Fault = {
         node.access?.accept(credentials.passwordsOf(node.id));
       }
       await restarted;
-    }
+    } else return false;
+    return true;
   },
 };

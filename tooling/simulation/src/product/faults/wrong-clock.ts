@@ -1,6 +1,21 @@
+import type { Cluster } from '../cluster.ts';
 import type { Fault } from '../plan.ts';
 
 const HOUR_MS = 3_600_000;
+const MAX_SKEW_MS = 10_000;
+
+/** Gives each node's wall clock an error of its own. */
+async function skewClocks(cluster: Cluster): Promise<void> {
+  const { world } = cluster;
+  const nodes = [...cluster.nodes];
+  cluster.maxClockErrorMs = Math.max(cluster.maxClockErrorMs, 2 * MAX_SKEW_MS);
+  for (const { id, host } of nodes) {
+    host.wall.offset = Math.round(world.random.between(-MAX_SKEW_MS, MAX_SKEW_MS));
+    world.note('clocks', `of ${id} are off by ${host.wall.offset / 1_000} s`);
+  }
+  await cluster.hold(1_000, 40_000);
+  for (const { host } of nodes) host.wall.offset = 0;
+}
 
 /** The wall clocks of some or all hosts are wrong for a while. Durable members may also start with them. */
 export const fault: Fault = {
@@ -9,6 +24,7 @@ export const fault: Fault = {
   async inject(cluster) {
     const { world } = cluster;
     const { random } = world;
+    if (random.chance(0.2)) return await skewClocks(cluster);
     const drawn = random.pick([-1, 1, 1]) * random.pick([30_000, 2 * HOUR_MS, 10_000 * HOUR_MS]);
     // Group time never goes back, so it jumps only if a clock is further ahead than any before.
     const isRecord = drawn > 0 && cluster.shape.durable === 1;

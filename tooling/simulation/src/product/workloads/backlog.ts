@@ -19,6 +19,9 @@ const FRAGILE = { attempts: 1, maxLostLeases: 1_000, leaseMs: 30_000 };
 
 /** Runs jobs through full memory and outages. In the end, a backlog must drain while one voter stays full. */
 export const workload: Workload = {
+  situations: ['drained backlog'],
+  // The loss of a client session is no refusal, so it would cost a job its only attempt.
+  excludes: ['session-eviction', 'session-expiry'],
   isDemandedBy: ({ hasMemoryLimit }) => hasMemoryLimit === true,
   create(cluster) {
     const { world, prefix } = cluster;
@@ -74,6 +77,7 @@ export const workload: Workload = {
             'reserve-is-bounded',
             `the state has grown by ${sizeOf() - before} bytes while it was full`,
           );
+        world.count('drained backlog');
         large = 'paid';
         free();
         await drain(app, () => false);

@@ -6,12 +6,14 @@ const KEYS = ['a', 'b'];
 
 /** Mixes `WATCH` with commands that affect whole databases. Their results depend on state that is easy to leave out of a checkpoint. */
 export const workload: Workload = {
+  since: 4,
+  situations: ['call flush'],
   excludes: ['registers', 'redis', 'transactions', 'watches', 'imports', 'jobs'],
   create: (cluster) => ({
     run(app) {
       const { random } = app;
       const redis = new RedisClient(cluster, app);
-      return app.loop(1_500, () => {
+      return app.loop(1_500, async () => {
         const key = random.pick(KEYS);
         const pipelines = [
           [['SELECT', random.pick(DATABASES)]],
@@ -22,7 +24,9 @@ export const workload: Workload = {
           [['SWAPDB', random.pick(DATABASES), random.pick(DATABASES)]],
           [[random.pick(['FLUSHDB', 'FLUSHALL'])]],
         ];
-        return redis.send(...random.pick(pipelines));
+        const pipeline = random.pick(pipelines);
+        await redis.send(...pipeline);
+        if (pipeline === pipelines.at(-1)) cluster.world.count('call flush');
       });
     },
     // The comparison of the checkpoints' roots, which ends every run, is the check of this workload.

@@ -13,6 +13,7 @@ const MAX_ROWS = 15_000;
 
 /** Writes batches of rows in single transactions. One consumer reads them, stops in the middle of a batch, and resumes in any process. */
 export const workload: Workload = {
+  situations: ['watch that stops within a batch'],
   create({ world, prefix }) {
     const rowsOf = ({ smalti }: App) => smalti.map<Row>(`${prefix}rows`);
     let [batches, written] = [0, 0];
@@ -40,7 +41,8 @@ export const workload: Workload = {
               `${app.id} got row ${row} of batch ${batch}, but needs ${JSON.stringify(next)}`,
             );
           next = row + 1 < size ? { batch, row: row + 1 } : null;
-          if (next !== null && app.random.chance(1 / size)) return;
+          if (next !== null && app.random.chance(1 / size))
+            return world.count('watch that stops within a batch');
         }
       }
     };

@@ -1,63 +1,330 @@
-import { type App, isNotApplied } from '../app.ts';
-import type { Workload } from '../plan.ts';
+import type { KvResult, KvStep } from '@smalti/collections';
+import { takenIn } from '@smalti/keyspace';
+import type { DeadJob, Job } from 'smalti';
+import { type App, allOf, isNotApplied } from '../app.ts';
+import { canBeCalm } from '../calm.ts';
+import type { Cluster } from '../cluster.ts';
+import type { Entry } from '../observed-machine.ts';
+import type { RunningWorkload, Workload } from '../plan.ts';
+import { MAX_RECOVERY_MS } from '../world.ts';
 
-/** No job may die of the faults, so that each must complete. */
-const PERSISTENT = { attempts: 1_000, maxLostLeases: 1_000 };
+const LEASE_MS = 2_400;
+/** The options that producers pass. Workers allow any number of attempts, so only these limits can make a job die, and no fault can. */
+const TERMS = { attempts: 3, maxLostLeases: 1_000 };
+/** The limit of a poison job and its neighbours, which meet no other fault. */
+const MAX_LOST_LEASES = 4;
+/** The concurrency of each queue's workers. A job in `mails` is acknowledged by a transaction that records it, and one in `reports` by its worker. */
+const QUEUES = { mails: 3, reports: 4 };
+type QueueName = keyof typeof QUEUES;
+const QUEUE_NAMES = Object.keys(QUEUES) as QueueName[];
+const RESTART_MS = 200;
+const FOREVER_MS = 1e9;
 
-/** Puts jobs, and completes each with a transaction that counts the completion. Handlers take a while, and some throw. */
+/**
+ * A `flaky` job throws in every attempt but the last, and a `failing` job in all. A `poison` job kills its process. An `endless` job runs
+ * until the cluster comes to rest, and is then given back.
+ */
+type Kind = 'healthy' | 'flaky' | 'failing' | 'poison' | 'endless';
+
+/** What the simulation knows about a job. The job's value in the queue is its index in the list of tracked jobs. */
+interface Tracked {
+  readonly kind: Kind;
+  readonly queue: QueueName;
+  /** False if the job was put at state machine version 3, which stores no options and counts a lost lease as a failure. */
+  readonly hasTerms: boolean;
+  outcome: 'unknown' | 'acknowledged' | 'refused';
+  /** How often the handler has thrown on purpose, as the job's `Kind` requires. */
+  throws: number;
+  hasCompleted: boolean;
+  /** When the job's current lease was granted, according to the log; null if the job has no lease. */
+  leasedAt: number | null;
+  lostLeases: number;
+  /** True once the job is known to be done or dead. */
+  isOver: boolean;
+  readonly runs: Set<{ readonly app: App; readonly job: Job<number> }>;
+}
+
+/** Puts jobs into two queues, and runs a worker with several slots for each. Handlers take a while, and some throw. */
 export const workload: Workload = {
-  create({ world, prefix }) {
-    const outcomes: ('acknowledged' | 'refused' | 'unknown')[] = [];
-    const queueOf = ({ smalti }: App) => smalti.queue<number>(`${prefix}jobs`, { leaseMs: 5_000 });
-    const completionsOf = ({ smalti }: App) => smalti.map<number>(`${prefix}completions`);
-    const put = async (app: App): Promise<void> => {
-      const number = outcomes.push('unknown') - 1;
-      const options = {
-        ...PERSISTENT,
-        delayMs: app.random.pick([0, 0, 3_000]),
-        priority: app.random.below(3),
-      };
+  situations: ['job run', 'lost job lease', 'job running at a close', 'crash by poison'],
+  faults: { 'poison-job': { suits: (shape) => canBeCalm(shape) && shape.durable > 0, since: 4 } },
+  create: (cluster) => new Jobs(cluster),
+};
+
+class Jobs implements RunningWorkload {
+  readonly faults = { 'poison-job': () => this.#poison() };
+  target: App | undefined;
+  readonly #cluster: Cluster;
+  readonly #jobs: Tracked[] = [];
+  /** Keyed by the job's id in the log. */
+  readonly #taken = new Map<string, Tracked>();
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster;
+  }
+
+  run(app: App): Promise<unknown> {
+    const { random } = app;
+    const work = (name: QueueName) =>
+      this.#queueOf(app, name).work((job) => this.#run(app, job), {
+        concurrency: QUEUES[name],
+        retryMs: 100,
+      });
+    const put = (): Promise<void> => {
+      const kind = random.pick<Kind>(['healthy', 'healthy', 'healthy', 'healthy', 'flaky', 'failing']);
+      const kinds: Kind[] = [kind === 'failing' && this.#cluster.version < 4 ? 'flaky' : kind, 'healthy'];
+      return this.#put(app, random.pick(QUEUE_NAMES), kinds, random.pick([0, 0, 700, 3_000]), {
+        priority: random.below(3),
+      });
+    };
+    return Promise.all([
+      ...QUEUE_NAMES.map((name) => app.persist('jobs-run', work(name))),
+      app.loop(() => this.#cluster.paced(2_000), put),
+    ]);
+  }
+
+  observe({ command, result }: Entry): void {
+    if (command === undefined || result === undefined) return;
+    const results = result.kind === 'results' ? result.results : [result];
+    const lost = results[2];
+    if (command.op === 'finishjobs' && lost?.kind === 'values' && this.#isOwn(command))
+      for (const [id] of command.leases) if (!lost.values.includes(id)) this.#settled(id, 'done');
+    const steps = command.op === 'transaction' ? command.steps : [command];
+    for (const [i, step] of steps.entries()) if (this.#isOwn(step)) this.#observeStep(step, results[i]);
+  }
+
+  checkClose(app: App, hasResolved: boolean): void {
+    const { world } = this.#cluster;
+    for (const { job } of this.#jobs.flatMap(({ runs }) => [...runs]).filter((run) => run.app === app)) {
+      if (!hasResolved) world.count('job running at a close');
+      else if (!app.hasTimedOut && !job.lost)
+        world.fail('close-drains', 'close() did not wait for a running job');
+      else if (!job.signal.aborted)
+        world.fail('close-drains', 'close() timed out without aborting job.signal');
+    }
+  }
+
+  async check(app: App): Promise<void> {
+    const { world, prefix } = this.#cluster;
+    const dead = new Set<number | undefined>();
+    for (const name of QUEUE_NAMES) {
+      await world.demand('jobs-run', MAX_RECOVERY_MS, async () => {
+        const { waiting, delayed, running } = await this.#queueOf(app, name).stats();
+        return waiting + delayed + running === 0
+          ? null
+          : `${name} has ${JSON.stringify({ waiting, delayed, running })}`;
+      });
+      for (const job of await allOf(this.#queueOf(app, name).dead)) {
+        this.#checkDead(job);
+        dead.add(job.value);
+      }
+    }
+    const sent = await allOf(app.smalti.vec<number>(`${prefix}sent`));
+    if (new Set(sent).size < sent.length)
+      world.fail('jobs-complete-once', 'the transaction of a job was applied twice');
+    for (const [value, { queue, outcome, hasCompleted }] of this.#jobs.entries()) {
+      const hasEnded = dead.has(value) || (queue === 'mails' ? sent.includes(value) : hasCompleted);
+      if (outcome === (hasEnded ? 'refused' : 'acknowledged'))
+        world.fail(
+          'jobs-run',
+          `the ${outcome} job ${value} is ${hasEnded ? 'done or' : 'neither done nor'} dead`,
+        );
+    }
+    await this.#put(app, 'reports', ['endless'], 0, {});
+  }
+
+  #queueOf({ smalti }: App, name: QueueName) {
+    return smalti.queue<number>(`${this.#cluster.prefix}jobs ${name}`, {
+      leaseMs: LEASE_MS,
+      attempts: 1_000,
+    });
+  }
+
+  #isOwn(step: KvStep | { readonly name: string }): boolean {
+    return 'name' in step && `${step.name}`.startsWith(`${this.#cluster.prefix}jobs `);
+  }
+
+  async #put(
+    app: App,
+    queue: QueueName,
+    kinds: readonly Kind[],
+    delayMs: number,
+    terms: object,
+  ): Promise<void> {
+    const hasTerms = this.#cluster.version >= 4;
+    const jobs = kinds.map((kind): Tracked => {
+      const counts = { throws: 0, lostLeases: 0, leasedAt: null, runs: new Set<never>() };
+      return { kind, queue, hasTerms, outcome: 'unknown', hasCompleted: false, isOver: false, ...counts };
+    });
+    const values = jobs.map((job) => this.#jobs.push(job) - 1);
+    const put = async (): Promise<void> => {
       try {
-        await queueOf(app).put(number, options);
-        outcomes[number] = 'acknowledged';
+        await this.#queueOf(app, queue).putAll(values, { delayMs, ...(hasTerms && { ...TERMS, ...terms }) });
+        for (const job of jobs) job.outcome = 'acknowledged';
       } catch (error) {
-        if (isNotApplied(error)) outcomes[number] = 'refused';
+        if (isNotApplied(error)) for (const job of jobs) job.outcome = 'refused';
         throw error;
       }
     };
-    const work = (app: App) =>
-      queueOf(app).work(
-        async (job) => {
-          await app.sleep(app.random.pick([10, 10, 500, 8_000]) * app.random.next());
-          if (app.random.chance(0.02)) throw new Error('the handler fails');
-          const { applied } = await app.smalti.transaction(async (tx) => {
-            const completions = tx.on(completionsOf(app));
-            completions.set(`${job.value}`, ((await completions.get(`${job.value}`)) ?? 0) + 1);
-            tx.done(job);
-          });
-          if (!applied) throw new Error('the lease was lost');
-          world.count('call done');
-        },
-        { concurrency: 4, retryMs: 200 },
+    await app.succeed(put());
+  }
+
+  async #run(app: App, job: Job<number>): Promise<void> {
+    const [{ random }, tracked, run] = [app, this.#jobs[job.value] as Tracked, { app, job }];
+    this.#checkStart(app, job, tracked);
+    tracked.runs.add(run);
+    try {
+      if (tracked.kind === 'poison') await this.#crash(app);
+      if (tracked.kind === 'endless')
+        return await app.sleep(FOREVER_MS, app.signal).then(() => job.giveBack());
+      const isLong = random.chance(0.2);
+      const signal = random.chance(0.5) ? job.signal : undefined;
+      if (isLong) this.target = app;
+      await app.sleep(10 + random.between(0, isLong ? 1.5 * LEASE_MS : 100), signal);
+      signal?.throwIfAborted();
+      if (tracked.kind === 'failing' || (tracked.kind === 'flaky' && tracked.throws < TERMS.attempts - 1)) {
+        tracked.throws++;
+        throw new RangeError(`job ${job.value} fails`);
+      }
+      tracked.hasCompleted = true;
+      if (tracked.queue === 'mails') await this.#record(app, job);
+    } finally {
+      tracked.runs.delete(run);
+    }
+  }
+
+  async #crash(app: App): Promise<void> {
+    const [cluster, host] = [this.#cluster, this.#cluster.hostOf(app)];
+    await app.sleep(5);
+    cluster.world.count('crash by poison');
+    cluster.crash(host);
+    void cluster.world.sleep(RESTART_MS).then(() => cluster.replace(host));
+  }
+
+  /** A transaction that fails is repeated, because otherwise it could count as a failed attempt of the job. */
+  async #record(app: App, job: Job<number>): Promise<void> {
+    const write = () =>
+      app.smalti.transaction((tx) => {
+        tx.on(app.smalti.vec<number>(`${this.#cluster.prefix}sent`)).push(job.value);
+        tx.done(job);
+      });
+    while (!(await write().catch(() => null))) {
+      await app.sleep(100);
+      job.signal.throwIfAborted();
+    }
+  }
+
+  #checkStart(app: App, job: Job<number>, { runs, hasTerms, throws, outcome }: Tracked): void {
+    const { world, calm, callMs } = this.#cluster;
+    const beganAt = world.sim.now;
+    world.count('job run');
+    if (outcome === 'refused') world.fail('jobs-run', `the refused job ${job.value} runs`);
+    if (hasTerms && job.failures > throws)
+      world.fail(
+        'jobs-die-for-cause',
+        `job ${job.value} was charged ${job.failures} failures, but has thrown ${throws} times`,
       );
-    return {
-      run: (app) => Promise.all([work(app), app.loop(1_500, () => put(app))]),
-      async check(app) {
-        await world.demand('jobs-run', 120_000, async () => {
-          const { waiting, delayed, running, dead } = await queueOf(app).stats();
-          return waiting + delayed + running + dead === 0
-            ? null
-            : `the queue has ${JSON.stringify({ waiting, delayed, running, dead })}`;
-        });
-        const completions = new Map<string, number>();
-        for await (const [key, count] of completionsOf(app).entries()) completions.set(key, count);
-        for (const [number, outcome] of outcomes.entries()) {
-          const count = completions.get(`${number}`) ?? 0;
-          const text = `the ${outcome} job ${number} has completed ${count} times`;
-          if (count > 1) world.fail('jobs-complete-once', text);
-          else if (outcome === (count === 0 ? 'acknowledged' : 'refused')) world.fail('jobs-run', text);
-        }
-      },
-    };
-  },
-};
+    for (const { app: other, job: earlier } of [...runs].filter((run) => run.app.isRunning)) {
+      if (!earlier.ended && !earlier.lost && beganAt > calm.jumpedAt + LEASE_MS)
+        world.fail('leases-last', `${other.id} and ${app.id} run job ${job.value} at once`);
+      if (
+        other.hasTimedOut &&
+        beganAt < other.timesOutAt + LEASE_MS / 2 &&
+        calm.isSince(other.closedAt - LEASE_MS)
+      )
+        world.fail(
+          'close-drains',
+          `job ${job.value} ran again within its lease, while ${other.id} was still running it`,
+        );
+    }
+    job.signal.addEventListener('abort', () => {
+      if (!app.hasTimedOut && calm.isSince(Math.max(beganAt - callMs, world.sim.now - 2 * LEASE_MS)))
+        world.fail('leases-are-kept', `the signal of job ${job.value} aborted on ${app.id} without a fault`);
+    });
+  }
+
+  #observeStep(step: KvStep, result: KvResult | undefined): void {
+    if (result?.kind === 'jobs') {
+      const { jobs } = takenIn(step.op === 'take' ? result : { kind: 'results', results: [result] });
+      for (const { id, value } of jobs) this.#leased(id, Number(value));
+    } else if (result?.kind === 'integer' && result.value === 1) {
+      if (step.op === 'settle') this.#settled(step.id, step.how);
+      if (step.op === 'bury' || step.op === 'failjob')
+        this.#settled(step.id, step.op === 'bury' ? 'dead' : 'again');
+    }
+  }
+
+  #settled(id: string, how: string): void {
+    const job = this.#taken.get(id);
+    if (job === undefined || how === 'keep') return;
+    job.leasedAt = null;
+    job.isOver = how === 'done' || how === 'dead';
+    if (how === 'done' && !job.hasCompleted)
+      this.#cluster.world.fail('jobs-run', 'an unfinished job was acknowledged');
+  }
+
+  #leased(id: string, value: number): void {
+    const [{ world, calm, callMs }, job] = [this.#cluster, this.#jobs[value] as Tracked];
+    this.#taken.set(id, job);
+    if (job.leasedAt !== null) {
+      job.lostLeases++;
+      world.count('lost job lease');
+      if (calm.isSince(job.leasedAt - callMs))
+        world.fail(
+          'leases-are-kept',
+          `job ${value} lost the lease from ${Math.round(job.leasedAt)} ms without a fault`,
+        );
+    }
+    job.leasedAt = world.sim.now;
+  }
+
+  /** Puts a poison job between healthy ones, and waits until all of them are done or dead. */
+  async #poison(): Promise<void> {
+    const cluster = this.#cluster;
+    const { world, calm } = cluster;
+    const isSuspect = ({ isOver, lostLeases, leasedAt }: Tracked) =>
+      !isOver && (lostLeases > 0 || (leasedAt ?? calm.since) < calm.since);
+    await world.demand('jobs-run', MAX_RECOVERY_MS, () =>
+      this.#jobs.some(isSuspect) ? 'a job that has lost its lease has not ended' : null,
+    );
+    const [queue, first] = [world.random.pick(QUEUE_NAMES), this.#jobs.length];
+    await calm.suspend(async () => {
+      void this.#put(cluster.pickApp(), queue, ['healthy', 'poison', 'healthy', 'healthy'], 0, {
+        maxLostLeases: MAX_LOST_LEASES,
+      });
+      const jobs = this.#jobs.slice(first);
+      await world.demand('jobs-die-for-cause', 10 * MAX_LOST_LEASES * LEASE_MS, async () => {
+        await world.sleep(400);
+        for (const app of world.random.shuffle(cluster.liveApps).slice(0, 1))
+          void app
+            .attempt(allOf(this.#queueOf(app, queue).dead.values({ consistency: 'weak' })))
+            .then((dead = []) => {
+              for (const job of dead) this.#checkDead(job);
+            });
+        const { lostLeases } = jobs[1] as Tracked;
+        const text = `the poison job or a neighbour has not ended after ${lostLeases} lost leases`;
+        if (lostLeases >= MAX_LOST_LEASES) world.fail('jobs-die-for-cause', text);
+        return jobs.every(({ isOver }) => isOver) ? null : text;
+      });
+    });
+  }
+
+  #checkDead({ id, value, reason, error, attempts, lostLeases }: DeadJob<number>): void {
+    const [{ world, shape }, job] = [this.#cluster, this.#jobs[value ?? -1] as Tracked];
+    const fail = (text: string) => world.fail('jobs-die-for-cause', text);
+    const mayLackError =
+      error === undefined && (shape.hasMemoryLimit || world.plan.faults.includes('full-node'));
+    job.isOver = true;
+    if (job.kind === 'poison') {
+      if (!reason.includes('lost leases')) fail(`a poison job died with the reason "${reason}"`);
+      if (!world.warnings.some((each) => each.job === id && `${each.queue}`.endsWith(job.queue)))
+        fail('no lost lease of a poison job was logged');
+    } else if (job.kind !== 'failing') {
+      fail(`the ${job.kind} job ${value} is in the dead-letter queue: ${reason}`);
+    } else if (attempts - lostLeases !== TERMS.attempts || job.throws < TERMS.attempts) {
+      fail(`job ${value} died after ${attempts - lostLeases} failures and ${job.throws} throws`);
+    } else if (!mayLackError && (error?.name !== 'RangeError' || error.message !== `job ${value} fails`)) {
+      world.fail('jobs-keep-errors', `the dead job ${value} has lost its error`);
+    }
+  }
+}

@@ -1,70 +1,314 @@
 import type { Held } from 'smalti';
 import type { App } from '../app.ts';
-import type { Workload } from '../plan.ts';
+import { canBeCalm } from '../calm.ts';
+import type { Cluster } from '../cluster.ts';
+import { type Grant, LockLedger } from '../locks/ledger.ts';
+import { LockOrder } from '../locks/order.ts';
+import type { Entry } from '../observed-machine.ts';
+import type { RunningWorkload, Workload } from '../plan.ts';
+import { MAX_RECOVERY_MS } from '../world.ts';
 
-const LOCKS = [
-  { name: 'mutex', permits: 1 },
-  { name: 'semaphore', permits: 2 },
-];
-const MAX_TTL_MS = 10_000;
-
-/** Returns true if the holder would still act on its lock. */
-function passesCheck({ app, held }: { app: App; held: Held }): boolean {
-  try {
-    held.check();
-    return app.isAlive;
-  } catch {
-    return false;
-  }
+interface LockSpec {
+  readonly kind: 'mutex' | 'semaphore' | 'long lease' | 'election' | 'standby';
+  readonly ttlMs: number;
+  readonly permits: number;
+  /** The number of callers that contend for this lock in each process. It is 0 for a lock that is taken with `elect`. */
+  readonly callers: number;
 }
 
-/** Holds locks for up to several times their TTL. */
+const LOCKS: readonly LockSpec[] = [
+  { kind: 'mutex', ttlMs: 1_000, permits: 1, callers: 2 },
+  { kind: 'semaphore', ttlMs: 1_000, permits: 2, callers: 1 },
+  // With this TTL, a dead waiter's registration would delay the others for long unless it is evicted.
+  { kind: 'long lease', ttlMs: 4_000, permits: 1, callers: 1 },
+  { kind: 'election', ttlMs: 1_000, permits: 1, callers: 0 },
+  // The winner of this election leads until it has to stop.
+  { kind: 'standby', ttlMs: 10_000, permits: 1, callers: 0 },
+];
+const FOREVER_MS = 1e9;
+
+interface LockState extends LockSpec {
+  readonly name: string;
+  readonly order: LockOrder;
+  /** When the log last granted a permit or ended one. */
+  changedAt: number;
+  /** The highest fencing token that an external resource has seen. */
+  fence: number;
+  /** When each process last began work under the lock. */
+  readonly workedAt: Map<App, number>;
+}
+
+/** Work that runs under a lock. */
+interface Work {
+  readonly app: App;
+  readonly lock: LockState;
+  readonly held: Held;
+}
+
+/** Contends for mutexes, a semaphore and elections, through `run`, `acquire`, `tryAcquire` and `elect`. */
 export const workload: Workload = {
-  create({ world, prefix }) {
-    const holders = new Set<{ name: string; app: App; held: Held }>();
-    let lastToken = 0;
-    const step = async (app: App): Promise<void> => {
-      const { name, permits } = app.random.pick(LOCKS);
-      const ttlMs = app.random.pick([2_000, MAX_TTL_MS]);
-      const lock = app.smalti.lock(prefix + name, { permits, ttlMs });
-      const askedAt = world.sim.now;
-      const held = await (app.random.chance(0.3) ? lock.tryAcquire() : lock.acquire({ timeoutMs: 20_000 }));
-      if (held === undefined) return;
-      const holder = { name, app, held };
-      if (passesCheck(holder)) {
-        world.count('call acquire');
-        const others = [...holders].filter((other) => other.name === name && passesCheck(other));
-        if (others.length >= permits)
-          world.fail(
-            'one-lock-holder',
-            `${app.id} got ${name}, which ${others.map(({ app }) => app.id)} holds`,
-          );
-        if (permits === 1 && held.token <= lastToken)
-          world.fail('fencing-tokens-increase', `${app.id} got the token ${held.token} after ${lastToken}`);
-        if (permits === 1) lastToken = held.token;
-      }
-      // A holder gives its lock up a little before the TTL, to allow for clocks that run at different rates.
-      const lost = (): void => {
-        const heldMs = Math.round(world.sim.now - askedAt);
-        if (heldMs < 0.8 * ttlMs && !app.isClosing)
-          world.fail('leases-last', `${app.id} has lost ${name} after ${heldMs} ms of ${ttlMs}`);
-      };
-      held.lostSignal.addEventListener('abort', lost);
-      holders.add(holder);
-      await app.sleep(app.random.pick([20, 1_000, 20_000]) * app.random.next());
-      holders.delete(holder);
-      held.lostSignal.removeEventListener('abort', lost);
-      await held.release();
-    };
-    return {
-      run: (app) => app.loop(1_000, () => step(app)),
-      check: ({ smalti }) =>
-        world.demand('locks-are-freed', 2 * MAX_TTL_MS, async () => {
-          for (const { name, permits } of LOCKS)
-            if ((await smalti.lock(prefix + name, { permits }).holders()).length > 0)
-              return `${name} is still held`;
-          return null;
-        }),
-    };
-  },
+  situations: [
+    'grant',
+    'grant with a line',
+    'lost lock',
+    'lock held at a close',
+    'lock taken by draining work',
+    'holder with unawaited writes',
+    'write that only the token stops',
+  ],
+  faults: { 'dead-waiter': { suits: (shape) => canBeCalm(shape) && shape.durable > 0, since: 4 } },
+  create: (cluster) => new Locks(cluster),
 };
+
+class Locks implements RunningWorkload {
+  readonly faults = { 'dead-waiter': () => this.#killWaiter() };
+  readonly #cluster: Cluster;
+  readonly #locks: readonly LockState[];
+  readonly #ledger: LockLedger;
+  readonly #unawaited: string;
+  readonly #apps = new Map<string, App>();
+  /** These three are keyed by fencing token. */
+  readonly #works = new Map<number, Work>();
+  readonly #grantedAt = new Map<number, number>();
+  readonly #released = new Set<number>();
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster;
+    this.#unawaited = `${cluster.prefix}unawaited`;
+    this.#locks = LOCKS.map((spec) => {
+      const name = cluster.prefix + spec.kind;
+      const order = new LockOrder(cluster, name, spec.ttlMs);
+      return { ...spec, name, order, changedAt: 0, fence: 0, workedAt: new Map() };
+    });
+    this.#ledger = new LockLedger(
+      cluster.world,
+      [`${cluster.prefix}drain`, ...this.#locks.map(({ name }) => name)],
+      {
+        granted: (grant) => this.#granted(grant),
+        ended: (grant, how) => this.#ended(grant, how),
+      },
+    );
+  }
+
+  get target(): App | undefined {
+    return [...this.#works.values()].findLast(({ app, lock }) => app.isAlive && lock.permits === 1)?.app;
+  }
+
+  run(app: App): Promise<unknown> {
+    const pauseMs = () => this.#cluster.paced(app.random.chance(0.3) ? 1_500 : 50);
+    const elect = (lock: LockState) =>
+      app.smalti.elect(lock.name, (held) => this.#work({ app, lock, held }), {
+        ttlMs: lock.ttlMs,
+        note: app.id,
+      });
+    this.#apps.set(app.id, app);
+    return Promise.all(
+      this.#locks.flatMap((lock) =>
+        lock.callers === 0
+          ? app.persist('no-unexpected-error', elect(lock))
+          : Array.from({ length: lock.callers }, () => app.loop(pauseMs, () => this.#contend(app, lock))),
+      ),
+    );
+  }
+
+  observe(entry: Entry): void {
+    const { command, jumpMs = 0 } = entry;
+    if (jumpMs > 0) for (const { order } of this.#locks) order.timeJumped();
+    for (const { name, permits, order, changedAt } of command?.op === 'hset' ? [] : this.#locks)
+      if (this.#ledger.holdersOf(name) < permits) order.checkIdle(changedAt);
+    this.#ledger.observe(entry);
+    // A write can also be applied after its lease has expired, but `#ended` reports that case unless a fault explains it.
+    if (
+      command?.op === 'hset' &&
+      command.key === this.#unawaited &&
+      this.#released.has(Number(command.items[0]?.[1]))
+    )
+      this.#cluster.world.fail(
+        'calls-keep-order',
+        'an unawaited write was applied after its lock had been released',
+      );
+  }
+
+  checkClose(app: App, hasResolved: boolean): void {
+    const { world } = this.#cluster;
+    for (const { lock, held } of [...this.#works.values()].filter((work) => work.app === app)) {
+      if (!held.signal.aborted)
+        world.fail('close-drains', `close() did not abort the signal of ${lock.name}`);
+      if (!hasResolved) world.count('lock held at a close');
+      else if (!app.hasTimedOut && !(lock.callers > 0 && held.lostSignal.aborted))
+        world.fail('close-drains', `close() did not wait for the work under ${lock.name}`);
+      else if (!held.lostSignal.aborted)
+        world.fail('close-drains', 'close() timed out without aborting lostSignal');
+    }
+  }
+
+  checkProgress(): Promise<void> {
+    const { world, liveApps } = this.#cluster;
+    const { now } = world.sim;
+    return world.demand('locks-are-fair', MAX_RECOVERY_MS, () => {
+      for (const { kind, name, workedAt } of this.#locks) {
+        const starved = liveApps.find(
+          (app) => app.isOpen && kind !== 'standby' && (workedAt.get(app) ?? 0) <= now,
+        );
+        if (starved !== undefined) return `${starved.id} has not got ${name}`;
+      }
+      return null;
+    });
+  }
+
+  check({ smalti }: App): Promise<void> {
+    return this.#cluster.world.demand('locks-are-freed', 8_000, async () => {
+      for (const { name, permits, callers } of this.#locks)
+        if (callers > 0 && (await smalti.lock(name, { permits }).holders()).length > 0)
+          return `${name} is still held`;
+      return null;
+    });
+  }
+
+  async #contend(app: App, state: LockState): Promise<void> {
+    const { name, ttlMs, permits, order } = state;
+    const lock = app.smalti.lock(name, { ttlMs, permits, note: app.id });
+    const [wait, how] = [order.arrive(app), app.random.pick(['run', 'run', 'acquire', 'try', 'hurry'])];
+    const work = (held: Held): Promise<void> => {
+      order.granted(wait, held.token);
+      return this.#work({ app, lock: state, held }, wait.arrivedAt);
+    };
+    const hold = async (): Promise<void> => {
+      const options = how === 'hurry' ? { timeoutMs: app.random.between(1, 800) } : {};
+      const held = await (how === 'try' ? lock.tryAcquire() : lock.acquire(options));
+      if (held !== undefined) await work(held).finally(() => held.release());
+    };
+    await app.succeed(how === 'run' ? lock.run(work) : hold(), () => how === 'hurry');
+    order.leave(wait);
+  }
+
+  /** Some work takes longer than the TTL. Only some work stops when its signal aborts, and even that work still needs the API afterwards. */
+  async #work(work: Work, askedAt = Number.NEGATIVE_INFINITY): Promise<void> {
+    const [{ world }, { app, lock, held }] = [this.#cluster, work];
+    const [{ random }, wasOpen] = [app, app.isOpen];
+    this.#begin(work, askedAt);
+    if (lock.kind === 'standby') await app.sleep(FOREVER_MS, held.signal);
+    const obeys = lock.kind === 'standby' || random.chance(0.4);
+    for (let left = random.chance(0.25) ? 6 : 1; left > 0 && !(obeys && held.signal.aborted); left--) {
+      await app.sleep(random.between(0, 600));
+      if (lock.permits === 1 && held.token < lock.fence) world.count('write that only the token stops');
+      if (random.chance(0.3)) await this.#transact(work);
+    }
+    if (wasOpen && !app.isOpen) await this.#drain(work);
+    if (lock.kind === 'mutex' && app.isOpen && random.chance(0.2)) {
+      const map = app.smalti.map<number>(this.#unawaited);
+      // The longer burst can outlast the lease, but is too costly for the long time of the overlapping faults.
+      const isLong = this.#cluster.hasSoloFault && random.chance(0.25);
+      void app.burst(isLong ? 600 : 40, () => app.attempt(map.set('token', held.token)));
+      world.count('holder with unawaited writes');
+    }
+    this.#works.delete(held.token);
+  }
+
+  #begin(work: Work, askedAt: number): void {
+    const [{ world, calm }, { app, lock, held }] = [this.#cluster, work];
+    const beganAt = world.sim.now;
+    world.count('grant');
+    lock.workedAt.set(app, beganAt);
+    this.#works.set(held.token, work);
+    const holders = [...this.#works.values()].filter((each) => each.lock === lock && this.#relies(each));
+    if (holders.length > lock.permits)
+      world.fail(
+        'one-lock-holder',
+        `${holders.map(({ app }) => app.id).join(' and ')} work under ${lock.name} at once`,
+      );
+    if (lock.permits === 1 && holders.includes(work) && held.token <= lock.fence)
+      world.fail('fencing-tokens-increase', `${app.id} got the token ${held.token} after ${lock.fence}`);
+    lock.fence = Math.max(lock.fence, held.token);
+    held.lostSignal.addEventListener('abort', () => {
+      const heldMs = Math.round(world.sim.now - askedAt);
+      world.count('lost lock');
+      if (this.#mustKeep(app, lock, beganAt))
+        world.fail('leases-are-kept', `${app.id} lost ${lock.name} without a fault`);
+      // A holder gives its lock up a little before the TTL, to allow for clocks that run at different rates.
+      if (heldMs < 0.8 * lock.ttlMs && app.isOpen && calm.jumpedAt < askedAt)
+        world.fail('leases-last', `${app.id} has lost ${lock.name} after ${heldMs} ms of ${lock.ttlMs}`);
+    });
+  }
+
+  /** Returns true if the holder would still act on its lock. Under state machine version 3, a jump of group time ends leases early. */
+  #relies({ app, lock, held }: Work): boolean {
+    const { world, calm } = this.#cluster;
+    if (!app.isAlive || world.sim.now < calm.jumpedAt + lock.ttlMs) return false;
+    try {
+      held.check();
+      return true;
+    } catch {
+      return false;
+    }
+  }
+
+  /** Returns true if a lease must not end now, because neither a fault nor a timeout of `close()` would justify that. */
+  #mustKeep(app: App, { ttlMs }: LockState, since: number): boolean {
+    const { world, calm, callMs } = this.#cluster;
+    return (
+      app.isAlive && !app.hasTimedOut && calm.isSince(Math.max(since - callMs, world.sim.now - 2 * ttlMs))
+    );
+  }
+
+  async #transact(work: Work): Promise<void> {
+    const { app, lock, held } = work;
+    const result = await app.attempt(
+      app.smalti.transaction((tx) => tx.on(app.smalti.cell('guarded')).set(held.token), { if: [held.held] }),
+    );
+    if (result?.applied === false && this.#relies(work))
+      this.#cluster.world.fail(
+        'one-lock-holder',
+        `${app.id} relies on ${lock.name} with a token that is not valid`,
+      );
+  }
+
+  async #drain({ app, held }: Work): Promise<void> {
+    const { world, calm, prefix } = this.#cluster;
+    const calledAt = world.sim.now;
+    try {
+      await app.smalti
+        .lock(`${prefix}drain`, { note: app.id, ttlMs: 4_000 })
+        .run(() => app.smalti.cell('drained').set(app.id));
+      world.count('lock taken by draining work');
+    } catch (error) {
+      if (!held.lostSignal.aborted && calm.isSince(calledAt))
+        world.fail('close-drains', `draining work could not use the API: ${error}`);
+    }
+  }
+
+  #granted({ lock, token }: Grant): void {
+    const { now } = this.#cluster.world.sim;
+    this.#grantedAt.set(token, now);
+    for (const each of this.#locks) if (each.name === lock) each.changedAt = now;
+  }
+
+  #ended({ lock: name, token, note }: Grant, how: 'released' | 'expired'): void {
+    const { world } = this.#cluster;
+    const [lock, app] = [this.#locks.find((each) => each.name === name), this.#apps.get(note)];
+    if (lock === undefined || app === undefined) return;
+    lock.changedAt = world.sim.now;
+    if (how === 'released') {
+      this.#released.add(token);
+      if (this.#works.has(token))
+        world.fail('close-drains', `${note} released ${name} while its work was running`);
+    } else if (this.#mustKeep(app, lock, this.#grantedAt.get(token) ?? 0)) {
+      world.fail('leases-are-kept', `the lease of ${note} on ${name} expired without a fault`);
+    }
+  }
+
+  /** Kills a waiter and starts its process again at once, so that the liveness checks cover the delay that the dead waiter causes. */
+  async #killWaiter(): Promise<void> {
+    const cluster = this.#cluster;
+    const { order } = this.#locks.find(({ kind }) => kind === 'long lease') as LockState;
+    await cluster.holdUntil(MAX_RECOVERY_MS, () => order.last !== undefined);
+    const host = cluster.hostOf(order.last as App);
+    await cluster.world.sleep(cluster.callMs);
+    await cluster.calm.suspend(() => {
+      cluster.crash(host);
+      return cluster.replace(host);
+    });
+    await cluster.calm.recover();
+    await cluster.world.sleep(4_000);
+  }
+}

@@ -34,6 +34,7 @@ const timeOf = (token: unknown): number => Math.floor(Number.parseInt(`${token}`
 
 /** Postpones, dates, cancels, debounces and pauses jobs under limits, and empties a queue. The last checks need a group without faults. */
 export const workload: Workload = {
+  situations: KINDS.map((kind) => `call ${kind} job`),
   isDemandedBy: ({ hasQueueControls }) => hasQueueControls === true,
   create(cluster) {
     const { world, prefix, shape } = cluster;
@@ -85,12 +86,13 @@ export const workload: Workload = {
       starts.push({ id, key, time, number });
       checkBans(id, time);
       world.count(`call ${kind} job`);
-      if (kind === 'dated' && !world.counts.has('fault wrong-clock'))
+      if (kind === 'dated' && cluster.maxClockErrorMs === 0)
         verify('jobs-run-at-their-date', world.wallNow >= runAt, `${id} runs before its date`);
-      const mayLackErrors = shape.hasMemoryLimit || shape.hasGreedyHolder;
+      const mayLackErrors =
+        shape.hasMemoryLimit || shape.hasGreedyHolder || world.plan.faults.includes('full-node');
       verify(
         'jobs-keep-errors',
-        (errors.length === failures || (mayLackErrors === true && errors.length < failures)) &&
+        (errors.length === failures || (mayLackErrors && errors.length < failures)) &&
           errors.every((error) => error.reason === `Error: ${id} fails in attempt ${error.attempt}`),
         `${id} has failed ${failures} times, with ${JSON.stringify(errors)}`,
       );
@@ -224,7 +226,7 @@ export const workload: Workload = {
       async check(app) {
         if (!hasVersion5()) return;
         // A date is converted by the voters' clocks when the job is put. If they were behind, the manual advises `retry`.
-        if (world.counts.has('fault wrong-clock'))
+        if (cluster.maxClockErrorMs > 0)
           for await (const { id, value } of queueOf<Order>(app, 'limited').list('delayed'))
             if (value?.kind === 'dated') await queueOf(app, 'limited').retry(id);
         await world.demand('jobs-run', 300_000, async () => {
@@ -235,7 +237,7 @@ export const workload: Workload = {
         checkHistory();
         await checkIdle(queueOf(app, 'idle'));
         // The calendar follows clocks that were corrected within a minute.
-        const settleMs = world.counts.has('fault wrong-clock') ? 60_000 : 0;
+        const settleMs = cluster.maxClockErrorMs > 0 ? 60_000 : 0;
         await world.demand('jobs-run-at-their-date', settleMs, async () => {
           const [queue, runAt] = [queueOf(app, 'dated'), Math.ceil(world.wallNow) + DELAY_MS];
           await queue.drain();

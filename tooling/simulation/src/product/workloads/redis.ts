@@ -23,15 +23,17 @@ function unwrap<T extends Reply>(reply: Reply | undefined): T {
 
 /** Reads and writes strings through the Redis server: plain commands, scripts, and transactions with `WATCH`. */
 export const workload: Workload = {
+  since: 4,
+  situations: ['call string incr', 'call string cas'],
   create(cluster) {
-    const history = new History(cluster);
+    const history = new History(cluster, 'string');
     let lastValue = 0;
     const get = (app: App, redis: RedisClient, key: string) =>
       history.record(app, { op: 'get', key }, async () =>
         unwrap<string | null>((await redis.send(['GET', key]))[0]),
       );
     const step = async (app: App, redis: RedisClient): Promise<unknown> => {
-      const key = history.key(app, 'string');
+      const key = history.key(app);
       lastValue += 1_000;
       const value = `${lastValue}`;
       const last = async <T extends Reply>(...commands: (string | number)[][]) =>

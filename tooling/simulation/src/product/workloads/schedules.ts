@@ -18,6 +18,9 @@ const MAX_CORRECTION_MS = 3 * 3_600_000;
  * restart is a deploy or a rollback, and sets the other again and again. A fifth schedule is also run by hand.
  */
 export const workload: Workload = {
+  situations: ['call occurrence'],
+  // An hour of occurrences would only lengthen the run.
+  excludes: ['session-expiry'],
   create(cluster) {
     const { world, prefix } = cluster;
     /** The job of each occurrence, by schedule. */
@@ -33,6 +36,12 @@ export const workload: Workload = {
         world.fail(
           'one-job-per-occurrence',
           `${scheduledAt.toISOString()} of ${schedule} has the jobs ${earlier} and ${id}`,
+        );
+      const isLate = !known.has(scheduledAt.getTime()) && scheduledAt.getTime() < Math.max(...known.keys());
+      if (schedule === 'tick' && isLate && cluster.maxClockErrorMs <= MAX_CORRECTION_MS)
+        world.fail(
+          'one-job-per-occurrence',
+          `${scheduledAt.toISOString()} of ${schedule} has run out of order`,
         );
       jobs.set(schedule, known.set(scheduledAt.getTime(), id));
       world.count('call occurrence');

@@ -9,6 +9,8 @@ interface Message {
 
 /** Publishes numbered messages, and subscribes to them in every process. */
 export const workload: Workload = {
+  since: 4,
+  situations: ['call receive'],
   create({ world }) {
     let lastNumber = 0;
     const topicOf = ({ smalti }: App) => smalti.topic<Message>('news');
@@ -19,7 +21,7 @@ export const workload: Workload = {
     const receive = async (app: App): Promise<void> => {
       const seen = new Set<number>();
       const last = new Map<string, number>();
-      const subscription = await topicOf(app).subscribe();
+      const subscription = await topicOf(app).subscribe({ signal: app.signal });
       newest.set(app, 0);
       for await (const event of subscription) {
         if (event.type !== 'message') continue;

@@ -1,66 +1,267 @@
-import type { App } from '../app.ts';
-import type { Workload } from '../plan.ts';
+import type { KvStep, MapChange } from '@smalti/collections';
+import { type App, allOf } from '../app.ts';
+import type { Cluster } from '../cluster.ts';
+import type { Entry } from '../observed-machine.ts';
+import type { RunningWorkload, Workload } from '../plan.ts';
 
-/** A copy of the counters and its position, which the application stores in a database of its own. */
-interface Consumer {
-  copy: Map<string, number>;
-  position: string | 0;
+const MAP = 'items';
+const KEYS = ['k0', 'k1', 'k2', 'k3', 'k4', 'k5', 'k6', 'k7'];
+/** One log entry removes up to eight expired keys. With fewer, each key is removed by the first entry after its deadline. */
+const EXPIRING_KEYS = KEYS.slice(0, 6);
+/** The longest time for which each reader stays in one process. A long stay meets snapshots, and a short one stale nodes. */
+const STAYS_MS = [1_000, 1_000, 10_000, 10_000, 10_000];
+const NEVER = Number.POSITIVE_INFINITY;
+
+/** A change of the map, derived from a command in the log. */
+interface Logged {
+  readonly at: number;
+  readonly type: 'set' | 'delete' | 'clear';
+  readonly key?: string;
+  readonly value?: number;
+  /** The group time at which the key expires. */
+  readonly deadline?: number;
+}
+
+/** A consumer that keeps a copy of the map in a database of its own, and moves from process to process. */
+interface Reader {
+  readonly resumesBy: 'position' | 'at';
+  readonly stayMs: number;
+  readonly copy: Map<string, number>;
+  /** The number of logged changes that the reader has received. It is infinite while its position belongs to another cluster. */
+  received: number;
+  last: MapChange<number> | null;
   owner: App | null;
 }
 
-const KEYS = ['a', 'b', 'c'];
-
-/** Increments counters, and follows them with watches that stop, and resume in any process and after a restore. */
+/** Writes to a map, and watches it with readers that resume in any process and after a restore. Each event is compared with the log. */
 export const workload: Workload = {
-  create(cluster) {
-    const { world } = cluster;
-    const fresh = (): Consumer => ({ copy: new Map(), position: 0, owner: null });
-    const consumers = (world.saved.get('watches') ?? [fresh(), fresh(), fresh(), fresh()]) as Consumer[];
-    world.saved.set('watches', consumers);
-    const countersOf = ({ smalti }: App) => smalti.map<number>('counters');
-    const follow = async (app: App, consumer: Consumer, signal: AbortSignal): Promise<void> => {
-      consumer.owner = app;
-      try {
-        for await (const change of countersOf(app).watch({ from: consumer.position, signal })) {
-          world.count(`change ${change.type}`);
-          if (change.type === 'lagged') consumer.copy = new Map(change.state);
-          else if (change.type === 'clear') consumer.copy.clear();
-          else if (change.type === 'set' && change.value === (consumer.copy.get(change.key) ?? 0) + 1)
-            consumer.copy.set(change.key, change.value);
-          else
-            world.fail(
-              'watches-miss-nothing',
-              `${app.id} has ${[...consumer.copy]}, and got ${JSON.stringify(change)}`,
-            );
-          consumer.position = change.position;
-        }
-      } finally {
-        consumer.owner = null;
-      }
-    };
-    const followAWhile = async (app: App): Promise<void> => {
-      const consumer = app.random.pick(consumers);
-      if (consumer.owner?.isAlive) return;
-      const stop = new AbortController();
-      void app.sleep(app.random.pick([300, 20_000]) * app.random.next()).then(() => stop.abort());
-      await follow(app, consumer, stop.signal);
-    };
-    const increment = (app: App) => countersOf(app).increment(app.random.pick(KEYS));
-    return {
-      run: (app) =>
-        Promise.all([app.loop(400, () => increment(app)), app.loop(6_000, () => followAWhile(app))]),
-      async check(app) {
-        const stop = new AbortController();
-        const following = consumers.map((consumer) => follow(app, consumer, stop.signal));
-        await world.demand('watches-miss-nothing', 10_000, async () => {
-          const content = new Map<string, number>();
-          for await (const [key, count] of countersOf(app).entries()) content.set(key, count);
-          const stale = consumers.find(({ copy }) => KEYS.some((key) => copy.get(key) !== content.get(key)));
-          return stale === undefined ? null : `a watcher has ${[...stale.copy]} instead of ${[...content]}`;
-        });
-        stop.abort();
-        await Promise.all(following);
-      },
-    };
-  },
+  situations: ['watched change', 'expiry', 'repeated write', 'state after a snapshot'],
+  create: (cluster) => new Watches(cluster),
 };
+
+class Watches implements RunningWorkload {
+  target: App | undefined;
+  readonly #cluster: Cluster;
+  readonly #readers: readonly Reader[];
+  #log: Logged[];
+  /** The keys of the map, with the group time at which each expires; null before the first entry. */
+  #deadlines: Map<string, number> | null = null;
+  #lastValue = 0;
+
+  constructor(cluster: Cluster) {
+    const earlier = cluster.world.saved.get('watches') as Watches | undefined;
+    cluster.world.saved.set('watches', this);
+    this.#cluster = cluster;
+    this.#log = earlier === undefined ? [] : earlier.#log;
+    this.#readers = STAYS_MS.map((stayMs, i) => {
+      const [resumesBy, last] = [
+        i % 2 === 0 ? 'position' : 'at',
+        earlier === undefined ? null : earlier.#readers[i]?.last,
+      ] as const;
+      // Only a position that names its cluster is safe to use after a restore.
+      const isKept = resumesBy === 'position' && last?.position.includes('@') === true;
+      return {
+        resumesBy,
+        stayMs,
+        copy: new Map(),
+        owner: null,
+        ...(isKept ? { last, received: NEVER } : { last: null, received: 0 }),
+      };
+    });
+  }
+
+  run(app: App): Promise<unknown> {
+    const cluster = this.#cluster;
+    // A process keeps many changes only from its first watch on, so open and close a watch now.
+    void app.smalti.map(MAP).watch().return?.();
+    // After a restore, the readers with a long stay wait until the new log has an entry at their old position.
+    const isFree = ({ owner, received, last, stayMs }: Reader) =>
+      !owner?.isAlive &&
+      (received !== NEVER ||
+        stayMs === STAYS_MS[0] ||
+        (this.#deadlines !== null && (this.#log.at(-1)?.at ?? 0) > (last?.at ?? 0)));
+    const adopt = async (stayMs: number): Promise<void> => {
+      const [reader] = app.random.shuffle(
+        this.#readers.filter((each) => each.stayMs === stayMs && isFree(each)),
+      );
+      if (reader !== undefined) await this.#follow(reader, app, app.sleep(app.random.between(0, stayMs)));
+    };
+    return Promise.all([
+      app.loop(
+        () => cluster.paced(cluster.hasSoloFault ? 400 : 800),
+        () => this.#write(app),
+      ),
+      ...[...new Set(STAYS_MS)].map((stayMs) =>
+        app.loop(
+          () => cluster.paced(600),
+          () => adopt(stayMs),
+        ),
+      ),
+    ]);
+  }
+
+  observe({ index, time, command, result }: Entry): void {
+    if (this.#deadlines === null) {
+      // A restored cluster shares the entries before its first one with the old cluster.
+      this.#log = this.#log.filter(({ at }) => at < index);
+      this.#deadlines = this.#stateAfter(this.#log.length, 'deadline');
+    }
+    const expired = [...this.#deadlines].filter(([, deadline]) => deadline <= time);
+    for (const [key] of expired.sort(([a, x], [b, y]) => x - y || a.localeCompare(b))) {
+      this.#cluster.world.count('expiry');
+      this.#add({ at: index, type: 'delete', key });
+    }
+    if (command === undefined || result?.kind === 'error') return;
+    for (const step of command.op === 'transaction' ? command.steps : [command])
+      this.#apply(step, index, time);
+  }
+
+  async check(app: App): Promise<void> {
+    const { world } = this.#cluster;
+    const caughtUp = world.demand('watches-miss-nothing', 10_000, () => {
+      if ([...(this.#deadlines?.values() ?? [])].some(Number.isFinite)) return 'a key has not expired';
+      const stale = this.#readers.find(({ received }) => received !== this.#log.length);
+      return stale === undefined ? null : `a reader has ${stale.received} of ${this.#log.length} changes`;
+    });
+    await Promise.all(this.#readers.map((reader) => this.#follow(reader, app, caughtUp, 0)));
+    const [stored, logged] = [
+      new Map(await allOf(app.smalti.map<number>(MAP))),
+      this.#stateAfter(this.#log.length),
+    ].map(textOf);
+    if (stored !== logged)
+      world.fail('watches-miss-nothing', `the map holds ${stored}, but the log implies ${logged}`);
+  }
+
+  #apply(step: KvStep, at: number, time: number): void {
+    if (step.op === 'hset' && step.key === MAP) {
+      const deadline = typeof step.expiry === 'string' ? NEVER : time + Number(step.expiry);
+      for (const [key, value] of step.items)
+        this.#add({ at, type: 'set', key, value: Number(value), deadline });
+    } else if (step.op === 'hdel' && step.key === MAP) {
+      for (const key of step.fields) if (this.#deadlines?.has(key)) this.#add({ at, type: 'delete', key });
+    } else if (step.op === 'del' && step.keys.includes(MAP) && this.#deadlines?.size !== 0) {
+      this.#add({ at, type: 'clear' });
+    }
+  }
+
+  #add(change: Logged): void {
+    this.#log.push(change);
+    applyTo(this.#deadlines as Map<string, number>, change, 'deadline');
+  }
+
+  #stateAfter(count: number, field: 'value' | 'deadline' = 'value'): Map<string, number> {
+    const state = new Map<string, number>();
+    let first = Math.min(count, this.#log.length);
+    while (first > 0 && this.#log[first - 1]?.type !== 'clear') first--;
+    for (const change of this.#log.slice(first, count)) applyTo(state, change, field);
+    return state;
+  }
+
+  #write(app: App): Promise<unknown> {
+    const { random, smalti } = app;
+    const [map, other] = [smalti.map<number>(MAP), smalti.map<number>('other')];
+    const some = (keys: readonly string[]): string[] => random.shuffle(keys).slice(0, 1 + random.below(4));
+    const entries = (keys: readonly string[]) => some(keys).map((key) => [key, ++this.#lastValue] as const);
+    const write = random.pick<() => Promise<unknown>>([
+      () => map.set(random.pick(KEYS), ++this.#lastValue),
+      () => map.extend(entries(KEYS)),
+      () => map.extend(entries(EXPIRING_KEYS), { ttlMs: 50 + random.below(800) }),
+      () => (random.chance(0.1) ? map.clear() : map.delete(some(KEYS))),
+      () =>
+        smalti.transaction((tx) => {
+          for (const each of [other, map, other, map]) tx.on(each).extend(entries(KEYS));
+        }),
+    ]);
+    // A transaction's timeout also runs while it waits behind a burst of its own process.
+    return app.succeed(write(), ({ message }, isLate) => isLate && message.startsWith('the transaction'));
+  }
+
+  /** Reads until `stay` resolves. With the probability `lapses` per event, it stops or pauses, even between two changes of one write. */
+  async #follow(reader: Reader, app: App, stay: Promise<void>, lapses = 0.02): Promise<void> {
+    const { world } = this.#cluster;
+    const events = app.smalti.map<number>(MAP).watch({ from: reader.last?.[reader.resumesBy] ?? 0 });
+    let [isFirst, hasMoved] = [true, false];
+    const read = async (): Promise<void> => {
+      for await (const event of events) {
+        if (hasMoved) return;
+        if (isFirst && reader.resumesBy === 'at' && event.at === reader.last?.at) {
+          // When a reader resumes at a write, it receives all changes of that write again.
+          reader.received = this.#countUpTo(event.at - 1);
+          world.count('repeated write');
+        }
+        isFirst = false;
+        this.#checkEvent(reader, app, event);
+        if (app.random.chance(lapses)) return;
+        if (app.random.chance(lapses)) await app.sleep(app.random.between(0, 300));
+      }
+      await app.sleep(1);
+      if (app.isOpen && !hasMoved) world.fail('watches-miss-nothing', `a watch on ${app.id} ended by itself`);
+    };
+    [reader.owner, this.target] = [app, app];
+    await Promise.race([app.persist('watches-miss-nothing', read()), stay]);
+    [reader.owner, hasMoved] = [null, true];
+    // A long chain of promises continues after the next event, so one timer would not be enough.
+    const hangs = app
+      .sleep(1)
+      .then(() => app.sleep(1))
+      .then(() => 'hangs');
+    if ((await Promise.race([events.return?.(), hangs])) === 'hangs')
+      world.fail('nothing-is-left', 'return() of a watch waits for the next change');
+  }
+
+  #checkEvent(reader: Reader, app: App, event: MapChange<number>): void {
+    const { world, durable, machines } = this.#cluster;
+    const fail = (text: string) =>
+      world.fail(
+        'watches-miss-nothing',
+        `a reader by ${reader.resumesBy} on ${app.id}, after ${reader.last?.position}, ${text}`,
+      );
+    if (event.type === 'set' || event.type === 'delete') {
+      const [got, logged] = [event, this.#log[reader.received++]].map(describe);
+      if (got !== logged) fail(`received ${got}, but the next change in the log is ${logged}`);
+      applyTo(reader.copy, event);
+      world.count('watched change');
+    } else {
+      const count = this.#countUpTo(event.at);
+      const [skipped] = this.#log.slice(reader.received, count);
+      const nodes = app.isMember ? [app.host.name] : durable.map(({ id }) => id);
+      const isGap = nodes.some(
+        (id) => (this.#log[reader.received - 1]?.at ?? 0) < (machines.get(id)?.keptFrom ?? NEVER),
+      );
+      if (reader.received !== NEVER && event.at < (reader.last?.at ?? 0))
+        fail(`received the older state of ${event.at}`);
+      if (skipped !== undefined && skipped.type !== 'clear' && !isGap)
+        fail(`missed ${describe(skipped)}, which its node had kept`);
+      if (isGap && reader.last !== null) world.count('state after a snapshot');
+      reader.received = count;
+      reader.copy.clear();
+      if (event.type === 'lagged') for (const [key, value] of event.state) reader.copy.set(key, value);
+    }
+    // While the changes of a write are delivered again, the copy already has that write's later changes. Compare only between writes.
+    const isWhole = this.#log[reader.received]?.at !== event.at;
+    if (isWhole && (event.type !== 'set' || reader.received % 16 === 0)) {
+      const [copy, logged] = [reader.copy, this.#stateAfter(reader.received)].map(textOf);
+      if (copy !== logged) fail(`has the copy ${copy} at ${event.at}, but the log implies ${logged}`);
+    }
+    reader.last = event;
+  }
+
+  #countUpTo(at: number): number {
+    return this.#log.findLastIndex((change) => change.at <= at) + 1;
+  }
+}
+
+function applyTo(state: Map<string, number>, change: Logged, field: 'value' | 'deadline' = 'value'): void {
+  const { type, key = '' } = change;
+  if (type === 'set') state.set(key, change[field] ?? 0);
+  else if (type === 'delete') state.delete(key);
+  else state.clear();
+}
+
+function describe(change: Logged | undefined): string {
+  return change === undefined ? 'none' : `[${change.at} ${change.type} ${change.key} ${change.value}]`;
+}
+
+function textOf(state: ReadonlyMap<string, number>): string {
+  return JSON.stringify([...state].sort());
+}

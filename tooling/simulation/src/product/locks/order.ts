@@ -1,4 +1,5 @@
-import type { App, AppCluster } from './app-cluster.ts';
+import type { App } from '../app.ts';
+import type { Cluster } from '../cluster.ts';
 
 /** One call that waits for a lock. */
 export interface Wait {
@@ -15,12 +16,14 @@ const DEAD_WAITER_MS = 1_500;
 
 /** Checks that the waiters of one lock get it in order of arrival, and that a free lock is granted soon. */
 export class LockOrder {
-  readonly #cluster: AppCluster;
+  readonly #cluster: Cluster;
   readonly #lock: string;
   readonly #ttlMs: number;
   readonly #waits = new Set<Wait>();
+  /** When every process had learned of the last jump of group time. Arrivals are ranked by group time, so a jump can reorder earlier ones. */
+  #jumpKnownAt = 0;
 
-  constructor(cluster: AppCluster, lock: string, ttlMs: number) {
+  constructor(cluster: Cluster, lock: string, ttlMs: number) {
     this.#cluster = cluster;
     this.#lock = lock;
     this.#ttlMs = ttlMs;
@@ -31,8 +34,12 @@ export class LockOrder {
     return [...this.#waits].findLast(({ app }) => app.isAlive)?.app;
   }
 
+  timeJumped(): void {
+    this.#jumpKnownAt = this.#cluster.world.sim.now + this.#cluster.callMs;
+  }
+
   arrive(app: App): Wait {
-    const wait = { app, arrivedAt: this.#cluster.sim.now, overtakers: [] };
+    const wait = { app, arrivedAt: this.#cluster.world.sim.now, overtakers: [] };
     this.#waits.add(wait);
     return wait;
   }
@@ -48,27 +55,31 @@ export class LockOrder {
   granted(wait: Wait, token: number): void {
     this.leave(wait);
     if (wait.overtakers.some((each) => each < token))
-      this.#cluster.report(`a later arrival overtook ${this.#describe(wait)}`);
+      this.#cluster.world.fail('locks-are-fair', `a later arrival overtook ${this.#describe(wait)}`);
     for (const other of this.#waits) {
       if (other.arrivedAt >= wait.arrivedAt) continue;
       if (!other.app.isAlive) this.leave(other);
-      else if (this.#inLineSince(other) < wait.arrivedAt && other.overtakers.push(token) === MAX_OVERTAKERS)
-        this.#cluster.report(`${MAX_OVERTAKERS} later arrivals starved ${this.#describe(other)}`);
+      else if (this.#isAhead(other, wait) && other.overtakers.push(token) === MAX_OVERTAKERS)
+        this.#cluster.world.fail(
+          'locks-are-fair',
+          `${MAX_OVERTAKERS} later arrivals starved ${this.#describe(other)}`,
+        );
     }
-    if ([...this.#waits].some((other) => this.#inLineSince(other) < this.#cluster.sim.now))
-      this.#cluster.count('grants with a line');
+    if ([...this.#waits].some((other) => this.#inLineSince(other) < this.#cluster.world.sim.now))
+      this.#cluster.world.count('grant with a line');
   }
 
   /** Checks that waiters are not kept waiting too long for a permit that has been free since `freeSince`. */
   checkIdle(freeSince: number): void {
-    const { liveApps: apps, sim } = this.#cluster;
+    const { liveApps: apps, world } = this.#cluster;
     const waits = [...this.#waits];
     const dead = new Set(waits.filter(({ app }) => !app.isAlive).map(({ app }) => app)).size;
     const waitedSince = Math.min(...waits.map((wait) => this.#inLineSince(wait, 0)));
-    const idleMs = sim.now - Math.max(freeSince, waitedSince, ...apps.map((app) => app.backlogUntil));
+    const idleMs = world.sim.now - Math.max(freeSince, waitedSince, ...apps.map((app) => app.backlogUntil));
     // Allow for one more waiter: a process that stopped waiting during a fault may still be registered.
     if (idleMs > (dead + 1) * DEAD_WAITER_MS)
-      this.#cluster.report(
+      this.#cluster.world.fail(
+        'locks-are-fair',
         `${this.#lock} stayed free for ${Math.round(idleMs)} ms while processes waited for it`,
       );
   }
@@ -79,13 +90,18 @@ export class LockOrder {
    * next refresh. State machine version 3 has no wait queue.
    */
   #inLineSince({ app, arrivedAt }: Wait, refreshMs = this.#ttlMs): number {
-    const { calmSince, upgradedAt, callMs } = this.#cluster;
-    if (!app.isOpen) return Number.POSITIVE_INFINITY;
+    const { calm, callMs } = this.#cluster;
+    const { since: calmSince, upgradedAt } = calm;
+    if (!app.isOpen || !calm.isSince(calmSince)) return Number.POSITIVE_INFINITY;
     const sentAt = Math.max(
       arrivedAt < calmSince ? calmSince + refreshMs : arrivedAt,
       upgradedAt + this.#ttlMs,
     );
     return Math.max(sentAt, app.readyAt, app.backlogUntil) + 2 * callMs;
+  }
+
+  #isAhead(earlier: Wait, later: Wait): boolean {
+    return earlier.arrivedAt >= this.#jumpKnownAt && this.#inLineSince(earlier) < later.arrivedAt;
   }
 
   #describe({ app, arrivedAt }: Wait): string {

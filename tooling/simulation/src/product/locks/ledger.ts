@@ -1,5 +1,7 @@
 import type { KvCommand, KvResult } from '@smalti/collections';
-import type { Entry } from './app-cluster.ts';
+import { leaseKey } from '@smalti/keyspace';
+import type { Entry } from '../observed-machine.ts';
+import type { World } from '../world.ts';
 
 /** A permit as recorded in the log. */
 export interface Grant {
@@ -11,22 +13,25 @@ export interface Grant {
 }
 
 export interface LedgerListener {
-  report(problem: string): void;
   granted(grant: Grant): void;
   ended(grant: Grant, how: 'released' | 'expired'): void;
 }
 
 /**
- * Derives the holders of all locks from the log. It checks three rules. No lock has more holders than permits at any group time. Fencing
+ * Derives the holders of some locks from the log. It checks three rules. No lock has more holders than permits at any group time. Fencing
  * tokens increase. A transaction with a token is applied if and only if the token belongs to a current holder.
  */
 export class LockLedger {
+  readonly #world: World;
+  readonly #locks: readonly string[];
   readonly #listener: LedgerListener;
   /** Keyed by the holder's id. */
   readonly #grants = new Map<string, Grant>();
   #lastToken = 0;
 
-  constructor(listener: LedgerListener) {
+  constructor(world: World, locks: readonly string[], listener: LedgerListener) {
+    this.#world = world;
+    this.#locks = locks;
     this.#listener = listener;
   }
 
@@ -50,33 +55,35 @@ export class LockLedger {
   }
 
   #acquired(command: Extract<KvCommand, { op: 'acquire' | 'lock' }>, result: KvResult, time: number): void {
-    if (result.kind !== 'integer') return;
+    if (result.kind !== 'integer' || !this.#locks.includes(command.name)) return;
     const { name: lock, holder, permits, ttl, note } = command;
     const [token, until] = [Number(result.value), time + Number(ttl)];
     const known = this.#grants.get(holder);
     if (known !== undefined) {
-      if (known.token !== token) this.#listener.report(`a renewal of ${lock} changed the fencing token`);
+      if (known.token !== token)
+        this.#world.fail('fencing-tokens-increase', `a renewal of ${lock} changed the fencing token`);
       known.until = until;
       return;
     }
     if (command.op === 'acquire' && command.when === 'held')
-      this.#listener.report(`a renewal revived a lease on ${lock} that had ended`);
+      this.#world.fail('one-lock-holder', `a renewal revived a lease on ${lock} that had ended`);
     if (token <= this.#lastToken)
-      this.#listener.report(`fencing token ${token} came after ${this.#lastToken}`);
+      this.#world.fail('fencing-tokens-increase', `fencing token ${token} came after ${this.#lastToken}`);
     this.#lastToken = Math.max(this.#lastToken, token);
     const grant = { lock, token, note, until };
     this.#grants.set(holder, grant);
     const holders = this.holdersOf(lock);
-    if (holders > permits) this.#listener.report(`the log has ${holders} holders of ${lock}`);
+    if (holders > permits) this.#world.fail('one-lock-holder', `the log has ${holders} holders of ${lock}`);
     this.#listener.granted(grant);
   }
 
   #written({ conditions }: Extract<KvCommand, { op: 'transaction' }>, result: KvResult): void {
     for (const condition of conditions) {
-      if (!('token' in condition)) continue;
+      if (!('token' in condition) || !this.#locks.some((name) => leaseKey(name) === condition.key)) continue;
       const isHolder = this.#grants.get(condition.member)?.token === condition.token;
       if (isHolder !== (result.kind === 'results'))
-        this.#listener.report(
+        this.#world.fail(
+          'one-lock-holder',
           `a transaction of ${isHolder ? 'the' : 'a former'} holder returned ${result.kind}`,
         );
     }

@@ -1,0 +1,160 @@
+import type { App } from '../app.ts';
+import { canBeCalm } from '../calm.ts';
+import { type Cluster, memberOf } from '../cluster.ts';
+import type { Fault, Shape } from '../plan.ts';
+
+/** When its node becomes unusable, a client must get a write acknowledged by another node within this time, which includes an election. */
+const MAX_FAILOVER_MS = { quick: 9_000, default: 13_000, small: 13_000 };
+const MAX_WAKE_MS = 10_000;
+/** A request that opens a client session may be resent for this long. It would reopen a younger session, which no real eviction allows. */
+const OPENING_MS = 3_000;
+
+/** The client's probe checks, with a looser bound, how clients with a balancer or a credential move on. */
+const failsOverQuickly = (shape: Shape) =>
+  canBeCalm(shape) && shape.durable >= 3 && !shape.hasBalancer && shape.credential === undefined;
+
+/** Returns a fault that is aimed at one client and at the node that it is connected to. */
+function aimed(
+  inject: (cluster: Cluster, app: App, node: string) => Promise<void>,
+  suits = (_: Shape) => true,
+): Fault {
+  return {
+    solo: 'rough',
+    suits: (shape) => shape.clients > 0 && suits(shape),
+    inject(cluster) {
+      const app = cluster.pickApp(cluster.liveApps.filter(({ isMember }) => !isMember));
+      const node = cluster.dialled.get(app.host.name) as string;
+      cluster.world.note('fault', `is aimed at ${app.id} and ${node}`);
+      return inject(cluster, app, node);
+    },
+  };
+}
+
+/** Blocks the replies from a client's node for a moment, and then resets the connection. */
+async function loseReplies(
+  { world, dialled }: Cluster,
+  { host }: App,
+  ms = world.random.between(0, 200),
+): Promise<void> {
+  const [{ network }, node] = [world.sim, dialled.get(host.name) as string];
+  network.cutOneWay(node, host.name);
+  await world.sleep(ms);
+  network.heal(node, host.name);
+  network.reset(node, host.name);
+}
+
+async function checkFailover({ world, shape }: Cluster, app: App, why: string): Promise<void> {
+  const write = app.smalti.cell('probe').set(app.id, { timeoutMs: MAX_FAILOVER_MS[shape.tuning] });
+  await write.catch((error) => {
+    // The client may learn only now that an earlier fault has ended its session.
+    if (error.code !== 'SESSION_UNKNOWN')
+      world.fail('clients-move-on', `${app.id} did not leave a node that ${why}: ${error}`);
+  });
+}
+
+export const faults: Record<string, Fault> = {
+  'lost-replies': aimed(async (cluster, app) => {
+    for (let i = 0; i < 12; i++) {
+      await loseReplies(cluster, app);
+      await cluster.hold(0, 3 * cluster.callMs);
+    }
+  }),
+
+  /** The node is cut off from its peers, but not from its clients. */
+  'leaderless-node': aimed(async (cluster, app, node) => {
+    const { world } = cluster;
+    for (const { id } of cluster.nodes) world.sim.network.cut(node, id);
+    await checkFailover(cluster, app, 'has no leader');
+    // The client cycles through the addresses as it reconnects, so it reaches the stale node again.
+    for (const _ of cluster.durable) {
+      await loseReplies(cluster, app);
+      await world.sleep(400);
+    }
+    world.sim.network.heal();
+  }, failsOverQuickly),
+
+  /** The node falls silent for the client, and the operating system does not reset the connection. */
+  'silent-node': aimed(async (cluster, app, node) => {
+    const { network } = cluster.world.sim;
+    const { detectionMs } = network;
+    network.detectionMs = MAX_FAILOVER_MS[cluster.shape.tuning] + 1_000;
+    network.cut(node, app.host.name);
+    network.detectionMs = detectionMs;
+    await checkFailover(cluster, app, 'is silent');
+    network.heal();
+    network.reset(node, app.host.name);
+  }, failsOverQuickly),
+
+  /** Commands that the node forwards arrive after the client has resent them elsewhere, and other nodes lag behind what it has seen. */
+  'lagging-nodes': aimed(
+    async (cluster, app, node) => {
+      const { random, sim } = cluster.world;
+      const ids = cluster.durable.map(({ id }) => id);
+      const slow = [random.pick(ids), random.pick(ids)];
+      for (const peer of ids) {
+        sim.network.setDirection(node, peer, { delay: [250, 350] });
+        for (const id of slow) sim.network.setDirection(peer, id, { delay: [250, 350] });
+      }
+      for (let i = 0; i < 6; i++) {
+        await cluster.world.sleep(random.between(100, 600));
+        await loseReplies(cluster, app);
+      }
+      for (const from of ids) for (const to of ids) sim.network.setDirection(from, to, {});
+      await cluster.world.sleep(350);
+    },
+    ({ durable }) => durable >= 3,
+  ),
+
+  /** The client's writes are applied, but the replies are lost, and all client sessions are closed before it resends them. */
+  'session-eviction': aimed(async (cluster, app) => {
+    const { world, sessions, callMs } = cluster;
+    const lost = loseReplies(cluster, app, 300 + 3 * callMs);
+    await world.sleep(300 + 2 * callMs);
+    for (const [session, openedAt] of sessions)
+      if (openedAt < world.sim.now - OPENING_MS && sessions.delete(session))
+        memberOf(cluster.leader)?.group.closeSession?.(session);
+    await lost;
+  }),
+
+  /** One node alone believes that memory is full, and refuses resent writes that another node has already applied. */
+  'full-node': aimed(
+    async (cluster) => {
+      const { random } = cluster.world;
+      const node = random.pick(cluster.durable);
+      const [member, clients] = [
+        memberOf(node) as object,
+        cluster.liveApps.filter(({ isMember }) => !isMember),
+      ];
+      Object.defineProperty(member, 'memory', { value: { full: [node.id] }, configurable: true });
+      for (let i = 0; i < 20; i++) {
+        await loseReplies(cluster, random.pick(clients));
+        await cluster.hold(0, cluster.callMs);
+      }
+      Reflect.deleteProperty(member, 'memory');
+    },
+    ({ durable, hasMemoryLimit }) => durable >= 3 && !hasMemoryLimit,
+  ),
+
+  /** A job arrives while the only worker of its queue reconnects, and nothing else would wake that worker. */
+  'missed-wake': aimed(
+    async (cluster, worker) => {
+      const { world, callMs, prefix } = cluster;
+      const producer = world.random.pick(cluster.liveApps.filter((app) => app !== worker));
+      const taken = worker.smalti.queue(`${prefix}wake`).take();
+      await world.sleep(2 * callMs);
+      world.sim.network.partition([[worker.host.name]]);
+      await producer.smalti.queue(`${prefix}wake`).put(1);
+      await world.sleep(callMs);
+      world.sim.network.heal();
+      await loseReplies(cluster, worker);
+      const job = await world.within(
+        'jobs-run',
+        MAX_WAKE_MS,
+        'a worker to wake for a job that was put while it was away',
+        taken,
+      );
+      await job?.done();
+    },
+    (shape) => canBeCalm(shape) && shape.credential === undefined,
+  ),
+};

@@ -1,0 +1,60 @@
+import { SESSION_IDLE_MS, SESSION_STEP_MS } from '@smalti/core';
+import type { Smalti } from 'smalti';
+import type { Cluster } from '../cluster.ts';
+import type { Fault, Shape } from '../plan.ts';
+
+/** The nodes would take every ticket for expired. */
+const suits = ({ credential }: Shape) => credential !== 'ticket';
+
+function setClocks(cluster: Cluster, offset: number): void {
+  cluster.maxClockErrorMs = Math.max(cluster.maxClockErrorMs, offset);
+  for (const { host } of cluster.nodes) host.wall.offset = offset;
+}
+
+/** Sets the wall clocks of all nodes `ms` ahead of group time, and waits until a write has carried group time there. */
+async function jump(cluster: Cluster, ms: number): Promise<void> {
+  const { world } = cluster;
+  const target = Math.max(cluster.groupTime ?? 0, world.wallNow) + ms;
+  setClocks(cluster, Math.ceil(target - world.wallNow));
+  await world.demand('majority-makes-progress', 60_000, async () => {
+    await (cluster.leader?.process?.api as Smalti | undefined)
+      ?.cell('probe')
+      .set(target)
+      .catch(() => {});
+    return (cluster.machines.get(cluster.leader?.id ?? '')?.time ?? 0) >= target
+      ? null
+      : 'group time has not jumped';
+  });
+}
+
+/** The wall clocks of all nodes jump ahead several times, and are then corrected. */
+export const faults: Record<string, Fault> = {
+  /** Each jump is longer than a lease. From state machine version 4 on, it ends none. */
+  'clock-jump': {
+    solo: 'gentle',
+    suits,
+    async inject(cluster) {
+      for (let i = 0; i < 3; i++) {
+        cluster.world.note('clocks', 'jump ahead by 10 s');
+        await jump(cluster, 10_000);
+        await cluster.hold(1_000, 3_000);
+      }
+      await cluster.calm.suspend(async () => setClocks(cluster, 0));
+    },
+  },
+  /** The jumps add up to the life of a client session, while one process is cut off with writes in flight. */
+  'session-expiry': {
+    solo: 'rough',
+    suits: (shape) => suits(shape) && shape.durable > 0,
+    async inject(cluster) {
+      const { world, liveApps, leader } = cluster;
+      const { host } = world.random.pick(liveApps.filter((app) => app.host !== leader?.host));
+      world.note('network', `separates ${host.name} from the rest for an hour of group time`);
+      world.sim.network.partition([[host.name]]);
+      for (let ms = 0; ms <= SESSION_IDLE_MS + 2 * SESSION_STEP_MS; ms += SESSION_STEP_MS)
+        await jump(cluster, SESSION_STEP_MS);
+      setClocks(cluster, 0);
+      world.sim.network.heal();
+    },
+  },
+};

@@ -1,0 +1,101 @@
+/** Brings a cluster to rest at the end of its run, and checks that its work has left nothing behind. */
+import { expiryOf, type KvItem, waitersKey } from '@smalti/keyspace';
+import type { Member } from '@smalti/node';
+import { type Admitted, brokerOf, gatewayOf, workerCountsOf } from '@smalti/node/internal';
+import type { TestNode } from 'smalti/internal';
+import type { App } from './app.ts';
+import type { Cluster } from './cluster.ts';
+import type { ObservedMachine } from './observed-machine.ts';
+
+/** Every handler and every work under a lock ends within this time, unless it waits for its signal. */
+const DRAIN_MS = 10_000;
+/** A process waits for its releases before its `close()` resolves, so this is much shorter than any lease. */
+const RELEASE_MS = 500;
+/** A client's cancellation, or an upload to the archive, ends within this time. */
+const CLEANUP_MS = 10_000;
+/** What a dead process has held expires within this time. */
+const EXPIRY_MS = 150_000;
+
+const reservations = new WeakMap<Member, Set<Admitted>>();
+
+/** Records the commands that a node's gateway has admitted and not released. */
+export function trackReservations(member: Member): void {
+  const [gateway, open] = [gatewayOf(member), new Set<Admitted>()];
+  const [admit, release] = [gateway.admit.bind(gateway), gateway.release.bind(gateway)];
+  reservations.set(member, open);
+  gateway.admit = (...args) => {
+    const verdict = admit(...args);
+    if (verdict.refused === null) open.add(verdict);
+    return verdict;
+  };
+  gateway.release = (admitted) => {
+    open.delete(admitted);
+    release(admitted);
+  };
+}
+
+/** Returns the locks, job leases and lock waiters in the leader's state. A renewal changes the text of each. */
+function leasesOf({ leader, groupTime }: Cluster): string[] {
+  const [machine, now] = [leader?.process?.member.machine as ObservedMachine | undefined, groupTime ?? 0];
+  if (machine === undefined) return ['a group without a leader'];
+  const ends = [...machine.agenda(now).leaseEnds].map(
+    ([name, end]) => [`the lease ${JSON.stringify(name)}`, end] as [string, number],
+  );
+  const capture = machine.capture();
+  for (const [key, stored] of capture.system.from()) {
+    if (!key.startsWith(waitersKey(''))) continue;
+    for (const [, item] of capture.system.open('hash', stored, capture.time).walk() as Iterable<
+      [string, KvItem]
+    >)
+      ends.push([`a waiter for ${JSON.stringify(key)}`, Number(expiryOf(item))]);
+  }
+  capture.release();
+  return ends.flatMap(([what, end]) => (end > now ? [`${what} until ${end}`] : []));
+}
+
+/** Returns what a node holds for calls, checkpoints and subscribers, which include its clients. */
+function holdingsOf({ id, process, endpoint, host }: TestNode): string[] {
+  const member = process?.member as Member;
+  const machine = member.machine as ObservedMachine;
+  const [topics, now] = [brokerOf(member).localNames('channel'), host.ports.clock.now()];
+  const shares = Object.entries(endpoint?.shares?.pool.used ?? {});
+  return [
+    ...[...(reservations.get(member) ?? [])].map(({ command }) => `the memory reservation of ${command.op}`),
+    ...(member.checkpoints?.leases ?? []).map(
+      ({ leftMs }) => `a checkpoint lease until ${Math.round(now + leftMs)}`,
+    ),
+    ...[...machine.followers].map(({ key }) => `a subscription to ${JSON.stringify(key)}`),
+    ...workerCountsOf(machine).names.map((name) => `a worker of ${name}`),
+    ...(topics > 0 ? ['a subscription to a topic'] : []),
+    ...shares.flatMap(([name, used]) =>
+      used !== 0 && name !== 'connections' ? [`a share of ${used} ${name}`] : [],
+    ),
+  ].map((what) => `${what} on ${id}`);
+}
+
+/** Returns the leases of a cluster that has just recovered. Those that are not renewed from now on may belong to dead processes. */
+export function possibleOrphans(cluster: Cluster): ReadonlySet<string> {
+  const checkpoints = cluster.nodes
+    .flatMap(holdingsOf)
+    .filter((what) => what.startsWith('a checkpoint lease'));
+  return new Set([...leasesOf(cluster), ...checkpoints]);
+}
+
+/** Ends the work of all processes, while their nodes and connections stay open. Only `orphans` may then be left, until they expire. */
+export async function checkRest(cluster: Cluster, checker: App, orphans: ReadonlySet<string>): Promise<void> {
+  const { world } = cluster;
+  const apps = [...cluster.apps.values(), checker].filter(({ isOpen }) => isOpen);
+  const demandNone = (limitMs: number, list: () => string[], excused = orphans) =>
+    world.demand('nothing-is-left', limitMs, () => {
+      const left = list().filter((what) => !excused.has(what));
+      return left.length === 0 ? null : `${left[0]} is left, and ${left.length - 1} more`;
+    });
+  const holdings = () => cluster.nodes.flatMap(holdingsOf);
+  world.note('operator', 'brings the cluster to rest');
+  const drained = Promise.all(apps.map((app) => app.drain(DRAIN_MS)));
+  for (const app of apps) app.stop();
+  await world.within('close-ends', 2 * DRAIN_MS, 'close()', drained);
+  await demandNone(RELEASE_MS, () => leasesOf(cluster));
+  await demandNone(CLEANUP_MS, holdings);
+  await demandNone(EXPIRY_MS, () => [...leasesOf(cluster), ...holdings()], new Set());
+}

@@ -1,0 +1,171 @@
+import type { Job, KvResult, KvStep } from '@smalti/collections';
+import { shownId, takenIn } from '@smalti/keyspace';
+import type { App } from '../app.ts';
+import { canBeCalm } from '../calm.ts';
+import type { Cluster } from '../cluster.ts';
+import type { Entry } from '../observed-machine.ts';
+import type { RunningWorkload, Workload } from '../plan.ts';
+import { MAX_RECOVERY_MS } from '../world.ts';
+
+const KEYS = ['big', 'big', 'big', 'a', 'b'];
+const RATE = { limit: 4, windowMs: 1_000 };
+/** With these options, no job dies, and results outlast every jump of the clocks. */
+const OPTIONS = {
+  leaseMs: 2_400,
+  attempts: 1_000,
+  maxLostLeases: 1_000,
+  backoff: 150,
+  keepResultMs: 2 ** 40,
+};
+
+/** Puts keyed jobs and awaits their results, works on them under a rate limit, and uses a rate limiter. */
+export const workload: Workload = {
+  situations: [
+    'job result',
+    'job behind its key',
+    'start at the rate limit',
+    'key that waits for its turn',
+    'denied request',
+  ],
+  // Full memory drops results.
+  excludes: ['full-memory', 'full-node'],
+  faults: { 'queue-pause': { suits: canBeCalm, since: 4 } },
+  create: (cluster) => new JobLimits(cluster),
+};
+
+class JobLimits implements RunningWorkload {
+  readonly faults = { 'queue-pause': () => this.#pauseAndResume() };
+  readonly #cluster: Cluster;
+  readonly #name: string;
+  /** The ids of the unfinished jobs of each key, in log order. */
+  readonly #lines = new Map<string, string[]>(KEYS.map((key) => [key, []]));
+  /** The group times at which jobs have started. */
+  readonly #starts: number[] = [];
+  /** For each job key, the other keys that overtook it: they started a new job while this key's first job was ready to run. */
+  readonly #passedBy = new Map<string, Set<string>>();
+  readonly #startedIds = new Set<string>();
+  readonly #awaiting = new Set<{ readonly app: App }>();
+  #window = { end: 0, used: 0 };
+  #values = 0;
+  #isPaused = false;
+  /** While this is true, the producers put nothing. */
+  #isQuiet = false;
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster;
+    this.#name = `${cluster.prefix}tenants`;
+  }
+
+  run(app: App): Promise<unknown> {
+    const queue = app.smalti.queue<number>(this.#name, OPTIONS);
+    const handler = async ({ value, attempt }: Job<number>): Promise<number> => {
+      await app.sleep(app.random.between(5, 200));
+      if (attempt === 1 && value % 5 === 0) throw new Error('the first attempt fails');
+      return -value;
+    };
+    const produce = async (): Promise<void> => {
+      if (this.#isQuiet) return;
+      void this.#putAndAwait(app, app.random.pick(KEYS));
+      for (let i = 0; i < 3; i++) void app.attempt(app.smalti.rateLimiter(this.#name, RATE).consume());
+    };
+    return Promise.all([
+      app.persist('jobs-run', queue.work(handler, { concurrency: 3, rateLimit: RATE })),
+      app.loop(() => this.#cluster.paced(3_000), produce),
+    ]);
+  }
+
+  observe({ command, result, time }: Entry): void {
+    if (command !== undefined && command.op !== 'transaction' && result !== undefined)
+      this.#observe(command, result, time);
+  }
+
+  async check(): Promise<void> {
+    await this.#waitFor('the awaited results', () => [...this.#awaiting].every(({ app }) => !app.isOpen));
+    await this.#waitFor('the ends of jobs', () =>
+      [...this.#lines.values()].every(({ length }) => length === 0),
+    );
+  }
+
+  #fail(text: string): void {
+    this.#cluster.world.fail('jobs-keep-limits', text);
+  }
+
+  #waitFor(what: string, holds: () => boolean): Promise<void> {
+    return this.#cluster.world.demand('jobs-keep-limits', MAX_RECOVERY_MS, () =>
+      holds() ? null : `${what} are missing`,
+    );
+  }
+
+  async #putAndAwait(app: App, key: string): Promise<void> {
+    const queue = app.smalti.queue<number, number>(this.#name, OPTIONS);
+    const [value, awaiting] = [++this.#values, { app }];
+    const check = async (id: string): Promise<void> => {
+      if ((await queue.result(id)) !== -value) this.#fail(`job ${id} has a wrong result`);
+      this.#cluster.world.count('job result');
+    };
+    this.#awaiting.add(awaiting);
+    const put = await app.attempt(queue.put(value, { key }));
+    if (put?.id != null) await app.persist('jobs-keep-options', check(put.id));
+    this.#awaiting.delete(awaiting);
+  }
+
+  #observe(step: KvStep, result: KvResult, time: number): void {
+    if (!('name' in step) || step.name !== this.#name) return;
+    if (step.op === 'limit') this.#decided(result, time);
+    if (step.op === 'put') this.#fail('a job was stored without its key');
+    if (step.op === 'configure') this.#isPaused = step.paused ?? this.#isPaused;
+    if ('dedupKeys' in step && result.kind === 'scored')
+      this.#lines.get(step.keys[0] ?? '')?.push(result.members[0]?.member ?? '');
+    if (step.op === 'takejobs') for (const { id, key } of takenIn(result).jobs) this.#started(id, key, time);
+    if (step.op === 'finish' && result.kind === 'integer' && result.value === 1)
+      for (const line of this.#lines.values()) if (line[0] === step.id) line.shift();
+  }
+
+  #started(id: string, key: string, time: number): void {
+    const line = this.#lines.get(key) ?? [];
+    if (line[0] !== id) this.#fail(`job ${shownId(id)} overtook an unfinished job of its key`);
+    if (line.length > 1) this.#cluster.world.count('job behind its key');
+    if (!this.#startedIds.has(id)) this.#tookTurn(id, key);
+    if (this.#isPaused) this.#fail('a job started while its queue was paused');
+    const sinceMs = time - (this.#starts.at(-RATE.limit) ?? Number.NEGATIVE_INFINITY);
+    if (sinceMs < RATE.windowMs) this.#fail('the jobs exceeded the rate of their queue');
+    if (sinceMs < RATE.windowMs + this.#cluster.callMs) this.#cluster.world.count('start at the rate limit');
+    this.#starts.push(time);
+  }
+
+  /** Keys take turns, so no key starts two new jobs while the first job of another key is ready. */
+  #tookTurn(id: string, key: string): void {
+    this.#startedIds.add(id);
+    this.#passedBy.delete(key);
+    for (const [other, [first]] of this.#lines) {
+      if (first === undefined || this.#startedIds.has(first)) continue;
+      const passed = this.#passedBy.get(other) ?? new Set();
+      if (passed.has(key)) this.#fail(`the key ${key} starves the key ${other}`);
+      this.#passedBy.set(other, passed.add(key));
+      this.#cluster.world.count('key that waits for its turn');
+    }
+  }
+
+  #decided(result: KvResult, time: number): void {
+    if (time >= this.#window.end) this.#window = { end: time + RATE.windowMs, used: 0 };
+    const [first] = result.kind === 'results' ? result.results : [];
+    const isAllowed = first?.kind === 'integer' && first.value === 1;
+    if (isAllowed !== this.#window.used++ < RATE.limit) this.#fail('a decision of the rate limiter is wrong');
+    if (!isAllowed) this.#cluster.world.count('denied request');
+  }
+
+  /** Builds up a backlog in a paused queue, and then stops all producers, so that only the resume can wake the workers. */
+  async #pauseAndResume(): Promise<void> {
+    const [{ world, callMs }, app] = [this.#cluster, this.#cluster.pickApp()];
+    const queue = app.smalti.queue(this.#name);
+    await queue.pause();
+    for (const key of [...KEYS, ...KEYS]) void this.#putAndAwait(app, key);
+    this.#isQuiet = true;
+    await world.sleep(2_000);
+    const starts = this.#starts.length;
+    await queue.resume();
+    await world.sleep(2 * callMs);
+    if (this.#starts.length === starts) world.fail('jobs-run', 'no job started after the queue was resumed');
+    this.#isQuiet = false;
+  }
+}
