@@ -98,6 +98,21 @@ it.each([
   },
 );
 
+it('a read is overtaken by a write that was answered on an earlier connection', async () => {
+  const nodes = new ScriptedNodes();
+  await nodes.open();
+  const cell = nodes.client.cell('c');
+  const ends = Promise.all([endOf(cell.get()), endOf(cell.set(1))]);
+  const answer = { results: [kvResults.encode({ kind: 'value', value: null })], index: 5 };
+  await advance(10);
+  for (const kind of ['write', 'read'] as const) {
+    nodes.disconnect();
+    nodes.respond = (request) => (request[kind] == null ? undefined : { answer });
+    await advance(100);
+  }
+  expect(await ends).toEqual(['OVERTAKEN none', 'done']);
+});
+
 it('fails each write of a client that is denied a client session', async () => {
   const nodes = new ScriptedNodes();
   nodes.respond = () => ({ failure: failureOf(new SmaltiError('DENIED', 'the ticket grants no writes')) });

@@ -1,4 +1,5 @@
 import { silentLogger } from '@smalti/core';
+import { kvResults } from '@smalti/keyspace/wire';
 import { expect, it } from 'vitest';
 import { Connection } from '../src/connection.ts';
 import type { ClientPlatform, SocketEvents } from '../src/platform.ts';
@@ -57,6 +58,11 @@ it('a feed resumes at its position on the next node', async () => {
   expect(await startAfter({ applied: 10 })).toEqual({ index: 10, ordinal: 2 });
 });
 
+it('a feed that has not caught up resumes after the last change that it has received', async () => {
+  const frame = { applied: 10, replies: [{ id: 1, change: { index: 10, ordinal: 3 } }] };
+  expect(await startAfter(frame)).toEqual({ index: 10, ordinal: 3 });
+});
+
 it.each([
   ['reports that it has diverged', { applied: 10, diverged: true }],
   ['goes back in the log, as in a repair', { applied: 5 }],
@@ -68,6 +74,22 @@ it('a feed resumes at its position again once a repaired node has sent the whole
   const repaired = { applied: 10, replies: [{ id: 1, content: { index: 10 } }] };
   const start = await startAfter({ applied: 10, diverged: true }, repaired);
   expect(start).toEqual({ index: 10, ordinal: END_OF_ENTRY });
+});
+
+it('a feed drops the part of a content that it has received from a lost node', async () => {
+  const nodes = new ScriptedNodes();
+  const sends = (key: string, more: boolean): ScriptedNodes['respond'] => {
+    const results = [kvResults.encode({ kind: 'values', values: [key, '1'] })];
+    return ({ follow }) => (follow == null ? undefined : { content: { results, more } });
+  };
+  nodes.respond = sends('deleted', true);
+  await nodes.open();
+  const mirror = nodes.client.map('m').mirror();
+  await advance(10);
+  nodes.disconnect();
+  nodes.respond = sends('kept', false);
+  await advance(100);
+  expect([...(await mirror).getSnapshot().keys()]).toEqual(['kept']);
 });
 
 it('mirrors of one collection share a feed until the last is closed, however often the first is', async () => {

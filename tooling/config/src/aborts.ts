@@ -27,8 +27,8 @@ export const NEIGHBOURS: Readonly<Record<string, readonly Neighbour[]>> = {
   'ahead of a waiter of another process': [{ isLocal: false, afterMs: 1 }],
   'between waiters of both processes': [
     { isLocal: true, afterMs: -7 },
+    { isLocal: true, afterMs: 0 },
     { isLocal: false, afterMs: 1 },
-    { isLocal: true, afterMs: 7 },
   ],
 };
 

@@ -140,7 +140,11 @@ export const SCENARIOS = {
           if (error === null || connections() === 1) expect(await read).toBe(number - 1);
           else expect(error).toMatchObject({ code: 'OVERTAKEN', outcome: 'none', retryable: true });
         });
-        const [value] = await Promise.all([quiet.get(), written.set(number), ...reads]);
+        const calls = [quiet.get(), written.set(number), ...reads];
+        // A node that is drained keeps the connection open until it has the verdict on a refused write.
+        if (number === 3)
+          calls.push(expect(client.cell('secret').set(0)).rejects.toMatchObject({ code: 'DENIED' }));
+        const [value] = await Promise.all(calls);
         expect(value, 'a write to other data overtakes no read').toBe('quiet');
       });
     },
