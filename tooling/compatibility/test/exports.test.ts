@@ -181,10 +181,13 @@ it('a recursive type that was renamed is compared by its structure', () => {
 });
 
 describe('a type that no entry point exports', () => {
-  const TEXT = `export { open, close };
+  const TEXT = `export { open, close, watch, type WatchOptions };
     declare function open(options: Options): Handle;
     declare function close(handle: Handle, by: Owner | null): void;
+    declare function watch(options: WatchOptions): void;
     interface Options { path: string; onOpen(): void }
+    interface WatchOptions { listener: Listener }
+    interface Listener { onChange(): void }
     interface Handle { stats(): Stats; flush(): void; reset(stats: Stats): void }
     interface Stats { bytes: number }
     declare class Owner { readonly id: string }
@@ -206,6 +209,7 @@ describe('a type that no entry point exports', () => {
       'flush(): void; sync(): void;',
     ],
     ['a result where there was none', 'flush(): void', 'flush(): number'],
+    ['a callback that may also be asynchronous', 'onOpen(): void', 'onOpen(): void | Promise<void>'],
     ['any change, if no export leads to it', 'name: string', 'count: number'],
   ])('may have %s', (_, text, other) => {
     expect(breaksAfter(text, other)).toEqual([]);
@@ -214,6 +218,8 @@ describe('a type that no entry point exports', () => {
   it.each([
     ['m Options.mode: is new, and needed', 'path: string', 'path: string; mode: number'],
     ['m Options.onOpen(): must return boolean now', 'onOpen(): void', 'onOpen(): boolean'],
+    ['m Listener.onEnd: is new, and needed', 'onChange(): void', 'onChange(): void; onEnd(): void'],
+    ['m Handle.flush(): is Promise<void> now, and was void', 'flush(): void', 'flush(): Promise<void>'],
     ['m Stats.files: is new, and needed', 'bytes: number', 'bytes: number; files: number'],
     ['m Stats.bytes: is string now, and was number', 'bytes: number', 'bytes: string'],
     ['m Handle.flush: is gone', 'flush(): void;', ''],

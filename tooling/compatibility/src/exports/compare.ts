@@ -24,8 +24,10 @@ export function breaksBetween(then: Surface, now: Surface): string[] {
   // A type's role follows from the functions that accept or return it. Types that no function mentions count as `taken`: programs only
   // receive them.
   for (const module of then.modules) comparison.values(module);
+  // The next pass also visits options as `taken`, although the API never hands them out. So it finds no further handles.
+  const handles = new Set(comparison.handles);
   for (const module of then.modules) comparison.types(module);
-  return comparison.result();
+  return comparison.result(handles);
 }
 
 class Comparison {
@@ -33,7 +35,7 @@ class Comparison {
   /** What programs must now supply in the values that they pass: a line for the report, and the place of the value's type. */
   readonly #additions = new Map<string, string>();
   /** The ids of the hidden types whose values programs get from the API, and at most pass back. */
-  readonly #handles = new Set<string>();
+  readonly handles = new Set<string>();
   readonly #then: Surface;
   readonly #now: Surface;
   /** The pairs of declarations already compared, by role. */
@@ -69,8 +71,8 @@ class Comparison {
     }
   }
 
-  result(): string[] {
-    const needed = [...this.#additions].flatMap(([line, where]) => (this.#handles.has(where) ? [] : [line]));
+  result(handles: ReadonlySet<string>): string[] {
+    const needed = [...this.#additions].flatMap(([line, where]) => (handles.has(where) ? [] : [line]));
     return [...new Set([...this.#breaks, ...needed])].sort();
   }
 
@@ -95,7 +97,7 @@ class Comparison {
     if (this.#seen.has(full)) return;
     this.#seen.add(key).add(full);
     if (!this.#then.isExported(then)) {
-      if (role.taken && !this.#isPlainData(then)) this.#handles.add(then.id);
+      if (role.taken && !this.#isPlainData(then)) this.handles.add(then.id);
     } else if (now.needed > then.needed || now.parameters < then.parameters) {
       this.#breaks.add(`${then.id}: has other type parameters`);
     }
@@ -260,7 +262,8 @@ class Comparison {
       if (given.made && !param.optional) this.#breaks.add(`${where}(${param.name}): is new, and needed`);
     }
     const result = textOf(now.returns);
-    if (textOf(then.returns) !== 'void' || result === 'void') {
+    // A caller notices if a function has become asynchronous.
+    if (textOf(then.returns) !== 'void' || /\bvoid\b|\bPromise</.test(result)) {
       this.#shapes(then.returns, now.returns, role, `${where}()`);
     } else if (role.made) {
       // A caller can ignore a new result, but an implementation must supply it.
