@@ -1,6 +1,6 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { Machine } from '../src/machine.ts';
 import { LocalRegistry } from '../src/release/local-registry.ts';
 import { packFolders } from '../src/release/pack.ts';
@@ -25,6 +25,12 @@ it('publishes only the versions that the registry lacks, and no development vers
   });
   const tarballs = join(machine.place, 'tarballs');
   await packFolders(machine, folders, tarballs);
+
+  // Every user can write to the temporary folder, so its settings must not count.
+  writeFileSync(join(machine.place, '.npmrc'), '@own:registry=http://127.0.0.1:1/\nfetch-retries=0\n');
+  writeFileSync(join(machine.place, 'package.json'), '{}');
+  vi.stubEnv('TMPDIR', machine.place);
+  onTestFinished(() => void vi.unstubAllEnvs());
 
   expect(await findUnpublished([a, { ...b, version: '1.0.0-dev' }], env)).toEqual([]);
   await publish([a], tarballs, false, env);

@@ -1,15 +1,21 @@
 /** Publishes packed packages to the registry that npm's settings name. */
 import { execFile } from 'node:child_process';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Manifest } from '@smalti/repo-checks';
 
 type Release = Pick<Manifest, 'name' | 'version'>;
 
-/** npm must not run in the repository, whose `devEngines` and workspaces are meant for pnpm. */
+/**
+ * npm takes this package as its project. The root's `devEngines` and workspaces are meant for pnpm, and in the temporary folder another
+ * user could leave an `.npmrc` that names another registry.
+ */
 const npm = (args: readonly string[], env: NodeJS.ProcessEnv) =>
-  promisify(execFile)('npm', args, { cwd: tmpdir(), env, encoding: 'utf8' });
+  promisify(execFile)('npm', [...args, '--workspaces=false'], {
+    cwd: import.meta.dirname,
+    env,
+    encoding: 'utf8',
+  });
 
 /**
  * Returns the packages whose version the registry lacks, so that an interrupted release can be repeated. It returns none while any package
