@@ -9,7 +9,6 @@ const MISSING = 100_000;
 /** Keep so little of the log in memory that missing entries must be fetched. */
 const LIMITS = { windowBytes: 1024 * 1024, maxInflightBytes: 512 * 1024 };
 
-/** The default test run covers a smaller case, in `counter-catch-up.test.ts`. */
 it('a node that lacks 100,000 writes fetches them from two peers while writes continue', {
   timeout: 120_000,
 }, async () => {
