@@ -114,7 +114,7 @@ export const BUGS: readonly Bug[] = [
     },
     'log-not-consulted': {
       what: 'A leader does not compare the archive with its own log',
-      seed: 56,
+      seed: 62,
       marks: { 'own-entries': '[]' },
     },
     'every-history-adopted': {
@@ -215,7 +215,7 @@ export const BUGS: readonly Bug[] = [
     },
     'log-starts-late': {
       what: 'The kept log begins at the first checkpoint of the last 24 hours, instead of the one before',
-      seed: 2,
+      seed: 4,
       marks: { 'log-start': '1 + lastBefore(starts, since(DAY_MS))' },
     },
     'drops-not-kept': {
