@@ -262,9 +262,8 @@ export class Collector {
   }
 
   *#remove(pack: Pack, round: Round): Steps<void> {
-    // A chunk that was lost during this round may be in this pack, and a later start may be able to read it. The next round finds out
-    // whether a checkpoint needs that chunk.
-    if (this.#deps.index.generation !== round.generation) return;
+    // A later start may be able to read a chunk that was lost during this round. The next round finds out whether a checkpoint needs it.
+    if ((pack.damagedIn ?? 0) > round.generation) return;
     // If any chunks were put into the pack, or put again, since the pack was examined, the pack stays until the next collection round.
     if (pack.parts === 0) yield* this.#deps.files.remove(pack);
   }

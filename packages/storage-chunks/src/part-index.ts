@@ -80,6 +80,7 @@ export class PartIndex {
     if (row === null || this.packOf(row) !== pack || this.#table.get(row, AT) !== at) return;
     this.forget(row);
     this.generation += 1;
+    pack.damagedIn = this.generation;
   }
 
   /** Returns true if the chunk's subtree was found complete in `generation`. */

@@ -278,6 +278,30 @@ describe('corruption', () => {
     expect(store.manifests()).toEqual([]);
   });
 
+  it('that compaction finds keeps its pack, and the round still removes the other packs', () => {
+    const world = new World();
+    const { disk } = world.node;
+    const store = world.open();
+    const packs = () => disk.paths().filter((path) => path.startsWith('pack'));
+    const [kept, dropped] = [checkpoint(1), checkpoint(2, 2_000)];
+    for (const each of [kept, dropped]) world.keep(store, each);
+    const before = packs();
+    const [[name, leaf]] = [...kept.parts] as [[PartName, Uint8Array]];
+    disk.corrupt('pack-0000000001', Buffer.from(disk.contents('pack-0000000001')).indexOf(leaf) + 50);
+    world.call((done) => store.drop(dropped.manifest.anchor, done));
+    world.collect();
+    expect(before.length).toBeGreaterThan(2);
+    expect(packs().filter((path) => before.includes(path))).toEqual(['pack-0000000001']);
+    expect(world.missing(store, kept)).toEqual([name]);
+    // The collector is idle until the chunk is put again, and then removes that pack too.
+    const { operations } = disk;
+    world.collect();
+    expect(disk.operations).toBe(operations);
+    world.keep(store, kept);
+    world.collect();
+    expect([packs().includes('pack-0000000001'), world.missing(store, kept)]).toEqual([false, []]);
+  });
+
   it('inside a checkpoint prevents collection of its other parts', () => {
     const world = new World();
     const store = world.open();

@@ -12,6 +12,8 @@ export interface Pack {
   parts: number;
   /** The number of reads in flight. The file stays open until they finish. */
   reading: number;
+  /** The index generation that began when a chunk of this pack was last found damaged or unreadable. */
+  damagedIn?: number;
   /** True once the pack was removed from the store. */
   removed: boolean;
 }
