@@ -23,17 +23,19 @@ export function remoteTopics(connection: Connection): TopicPort {
     },
     subscribe(name, listener) {
       let hasSubscribed = false;
-      /** True from a repeated request until its first reply. */
+      let hasReceived = false;
+      /** True if an earlier node has replied, and the current one has not yet. */
       let hasGap = false;
       const id = subscriptions.add({
         request() {
-          hasGap = hasSubscribed;
+          hasGap = hasReceived;
           return { subscribe: bytesOf(name) };
         },
         receive({ answer, message }) {
           // A node forwards messages before all members have confirmed the subscription, so a message can precede the answer.
-          if (message != null && hasGap) listener.lost();
+          if (hasGap) listener.lost();
           hasGap = false;
+          hasReceived = true;
           if (message != null) listener.message(latin1Of(message, 0));
           else if (answer == null || hasSubscribed) listener.lost();
           else listener.subscribed();

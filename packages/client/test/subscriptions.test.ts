@@ -128,3 +128,19 @@ it.each([
   await advance(100);
   expect(events).toEqual([{ type: 'lagged' }]);
 });
+
+it('a topic yields lagged after the messages of a node that was lost before its answer', async () => {
+  const nodes = new ScriptedNodes();
+  nodes.respond = () => ({ message: Buffer.from('1') });
+  await nodes.open();
+  const subscribing = nodes.client.topic('t').subscribe();
+  await advance(10);
+  nodes.respond = () => ({ answer: {} });
+  nodes.disconnect();
+  await advance(100);
+  const subscription = await subscribing;
+  const events: unknown[] = [];
+  for (const _ of [1, 2]) void subscription.next().then(({ value }) => events.push(value));
+  await advance(10);
+  expect(events).toEqual([{ type: 'message', value: 1 }, { type: 'lagged' }]);
+});
