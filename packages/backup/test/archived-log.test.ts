@@ -205,6 +205,25 @@ describe('the archived log', () => {
     expect(await restored(replica, await historyOf(replica), null)).toBe(15);
   });
 
+  it('is checked again after a refresh that comes during any listing', async () => {
+    for (let target = 1; ; target++) {
+      const archive = new MemoryArchive();
+      const replica = (await established(archive)).copy();
+      const list = archive.list.bind(archive);
+      let listings = 0;
+      archive.list = async function* (...args) {
+        yield* list(...args);
+        if (++listings !== target) return;
+        archive.objects.delete(segmentKeys(archive).at(-1) ?? '');
+        replica.logUploader.refresh();
+      };
+      await replica.uploadLog();
+      if (listings < target) return expect(listings).toBeGreaterThan(0);
+      await replica.uploadLog();
+      expect(await restored(replica, await historyOf(replica), null), `listing ${target}`).toBe(12);
+    }
+  });
+
   it('dates a cluster by its last entry', async () => {
     const { client } = await established();
     expect(await listClusters(client, signal)).toEqual([{ cluster: CLUSTER, time: START + 10_000 }]);

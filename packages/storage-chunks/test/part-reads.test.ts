@@ -140,6 +140,32 @@ describe('parts that are requested in one turn', () => {
     expect(closed).toBe(1);
   });
 
+  it('are kept if their read fails after compaction has copied them', () => {
+    const world = new World();
+    const failures: (() => void)[] = [];
+    let isFailing = false;
+    const disk = withPacks(world.node.ports.disk, (file) => ({
+      readAt: (offset, length, done) => {
+        if (isFailing) failures.push(() => done(new Error('the read has failed') as never, null as never));
+        else file.readAt(offset, length, done);
+      },
+    }));
+    const store = world.open(SMALL, { disk });
+    const [kept, dropped] = [checkpoint(1), checkpoint(2, 300)];
+    for (const each of [kept, dropped]) world.keep(store, each);
+    world.collect();
+    isFailing = true;
+    store.get(kept.manifest.root, () => {});
+    world.collect(1);
+    isFailing = false;
+    world.call((done) => store.drop(dropped.manifest.anchor, done));
+    world.collect();
+    expect([failures.length, world.node.disk.paths().includes('pack-0000000001')]).toEqual([1, false]);
+    for (const fail of failures) fail();
+    world.collect();
+    expect(world.missing(store, kept)).toEqual([]);
+  });
+
   it('may be an empty list, as for a pack whose parts were all lost before they were copied', () => {
     const { sim, node } = new World();
     const files = new PackFiles(node.ports as never, new PartIndex());

@@ -107,6 +107,36 @@ describe('a job', () => {
     expect(await queueOf(b).size()).toBe(0);
   });
 
+  it.each<[string, (job: Job<string>) => Promise<void> | void]>([
+    ['its handler returns', () => {}],
+    ['it is done', (job) => job.done()],
+    ['it is retried', (job) => job.retry(60_000)],
+  ])('is not reported as lost if %s at any moment around an extension of its lease', async (_, end) => {
+    const orders = new Set<string>();
+    for (let workMs = LEASE / 3 - 12; workMs <= LEASE / 3 + 4; workMs++) {
+      const { bench, a } = two();
+      const { sim, log } = bench;
+      const stop = new AbortController();
+      const signals: AbortSignal[] = [];
+      const work = async (job: Job<string>): Promise<void> => {
+        signals.push(job.signal);
+        await pause(a, workMs);
+        await end(job);
+      };
+      await sim.complete(queueOf(a).put('x'));
+      const working = queueOf(a).work(work, { signal: stop.signal });
+      await sim.runFor(2 * LEASE);
+      expect([signals.map(({ aborted }) => aborted), a.warnings], `after ${workMs} ms`).toEqual([
+        [false],
+        [],
+      ]);
+      orders.add(log.join());
+      stop.abort();
+      await sim.complete(working);
+    }
+    expect(orders.size, 'only some of the runs extend the lease').toBeGreaterThan(1);
+  });
+
   it('is no longer taken once the process leaves the group, and invalid worker options are reported', async () => {
     const { bench, a } = two();
     const working = queueOf(a).work(() => {});

@@ -22,7 +22,7 @@ const COMMIT_MS = 4;
 const CLEARED_AT_MS = 32;
 /** The queue notices a timeout, or that the obstacle has gone, at this interval. */
 const POLL_MS = 10;
-const MAX_WAITING_BYTES = 4_096;
+const MAX_WAITING_BYTES = 8_192;
 
 type Done = (error: SmaltiError | null, value: object | null) => void;
 
@@ -136,6 +136,10 @@ const CALLS: Readonly<Record<string, Call>> = {
       (calls, name, limits) => calls.execute(command(name), limits),
     ]),
   ),
+  'a write that shares its signal with an earlier one'(calls, name, limits) {
+    calls.execute(COMMANDS['a write']('earlier'), { signal: limits.signal }).catch(() => {});
+    return calls.execute(COMMANDS['a write'](name), limits);
+  },
   'a query': (calls, key, limits) => calls.query({ op: 'get', key }, 'strong', limits),
   'a read of a snapshot': (calls, _, limits) => calls.read(() => null, 'strong', limits),
 };
