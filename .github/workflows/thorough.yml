@@ -16,7 +16,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [containers, releases, processes, product, core, integration, packages]
+        part: [containers, releases, processes, product, core, integration, packages, core-bugs, product-bugs, feature-bugs]
     runs-on: ubuntu-latest
     timeout-minutes: 90
     # The tests install Debian's packages, create network namespaces, mount file systems and run containers.

@@ -5,7 +5,7 @@ import { globSync } from 'node:fs';
 export interface Part {
   /** Matches the paths of the part's test files. A file belongs to the first part that matches it. */
   readonly files?: RegExp;
-  /** The arguments with which `sim:bugs` selects the part's planted bugs. */
+  /** The lists of planted bugs that the part searches for. */
   readonly bugs?: readonly string[];
 }
 
@@ -17,6 +17,20 @@ export const PARTS: Readonly<Record<string, Part>> = {
   core: { files: /^tooling\/(simulation|voting-model)\// },
   integration: { files: /^tooling\/integration-tests\// },
   packages: { files: /./ },
+  'core-bugs': { bugs: ['core', 'engine'] },
+  'product-bugs': { bugs: ['product'] },
+  'feature-bugs': {
+    bugs: [
+      'archive',
+      'defined-machine',
+      'deploys',
+      'job-model',
+      'restores',
+      'schedule-model',
+      'scripts',
+      'topics',
+    ],
+  },
 };
 
 /** Returns the name of the part that a test file belongs to. */

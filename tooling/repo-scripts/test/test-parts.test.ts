@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { globSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { actionlintPath, needs } from '@smalti/config/requirements';
 import { describe, expect, it } from 'vitest';
 import { findTestFiles, PARTS, partOf, planStages } from '../src/test-parts.ts';
@@ -17,6 +17,17 @@ it('every package with tests has some in the default run', () => {
 it('every test file is in a part, and no part is empty', () => {
   const withFiles = Object.keys(PARTS).filter((name) => PARTS[name]?.files !== undefined);
   expect(new Set(thorough.map(partOf))).toEqual(new Set(withFiles));
+});
+
+it('every list of planted bugs is in one part', () => {
+  const lists = globSync('tooling/*/src/**/planted-bugs.ts', { cwd: root }).map((path) =>
+    basename(dirname(path)),
+  );
+  expect(
+    Object.values(PARTS)
+      .flatMap(({ bugs = [] }) => bugs)
+      .sort(),
+  ).toEqual(lists.sort());
 });
 
 it.each([1, 2, 64])('on %i cores, each file runs once, and tests with real processes run last', (cores) => {
