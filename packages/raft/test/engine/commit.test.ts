@@ -28,6 +28,19 @@ describe('commitment (Raft §5.3, §5.4)', () => {
     expect(bench.engine.commit).toBe(2);
   });
 
+  it('does not count a leader that no longer votes (Raft §6)', () => {
+    const bench = new Bench({ voters: ['b', 'c'], outgoing: ['a', 'b', 'c'] });
+    bench.lead('b', 'c');
+    bench.sync();
+    for (const peer of ['b', 'c']) bench.hear(peer, ack(2, 2));
+    // Entry 3 leaves the joint configuration, so only b and c count for it.
+    bench.sync();
+    bench.hear('b', ack(2, 3));
+    expect(bench.engine.commit).toBe(2);
+    bench.hear('c', ack(2, 3));
+    expect(bench.engine.commit).toBe(3);
+  });
+
   it('begins each term with an entry of that term (Raft §8)', () => {
     const bench = new Bench({ log: [1, 1] });
     const [first] = bench.lead().flatMap((effect) => (effect.type === 'persist' ? effect.entries : []));

@@ -52,18 +52,14 @@ export const CATCH_UP: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
-    'packages/raft/test/engine/repairs.test.ts',
-    /persists the only voter’s vote with an install in the step in which it campaigns/,
-    {
-      'silent-while-syncing': {
-        what: 'H11: A node that has caught up once never starts an election again',
-        file: 'packages/raft/src/engine/election.ts',
-        find: '  if (!mayLead || core.disk.full || diskIsStalled(core)) {',
-        replace: '  if (core.sessions > 0 || !mayLead || core.disk.full || diskIsStalled(core)) {',
-      },
+  ...foundBy('packages/raft/test/engine/catch-up.test.ts', /holds elections during a session/, {
+    'silent-while-syncing': {
+      what: 'H11: A node starts no election during a sync session, or after one',
+      file: 'packages/raft/src/engine/election.ts',
+      find: '  if (!mayLead || core.disk.full || diskIsStalled(core)) {',
+      replace: '  if (core.sessions > 0 || !mayLead || core.disk.full || diskIsStalled(core)) {',
     },
-  ),
+  }),
   ...foundBy(
     'packages/sync-kit/test/intake.test.ts',
     /responses to an older session are ignored without blame/,

@@ -3,15 +3,16 @@ import { simulate } from './simulate.ts';
 
 /** Bugs in the contents, agreement and use of checkpoints. */
 export const CHECKPOINTS: readonly Bug[] = [
-  ...foundBy(simulate, /^one marker is open at a time:/, {
+  ...foundBy('packages/raft/test/checkpoints/capture.test.ts', /is the state at the marker/, {
     'captured-later': {
       what: 'H16: A state is captured a moment after its marker was applied',
-      seed: 4,
       file: 'packages/raft/src/machine/applier.ts',
       find: '      this.#deps.passed(entry);',
       replace:
         '      if (entry.kind === EntryKind.marker) this.#clock.setTimer(20, () => this.#deps.passed(entry));\n      else this.#deps.passed(entry);',
     },
+  }),
+  ...foundBy(simulate, /^one marker is open at a time:/, {
     'two-markers-open': {
       what: 'H26: A marker is written while another one is open',
       seed: 4,

@@ -132,7 +132,7 @@ export const ELECTIONS: readonly Bug[] = [
       replace: "message.granted ? 'granted' : 'refused'",
     },
   }),
-  ...foundBy('packages/core/test/group.test.ts', /list every member once, by member key/, {
+  ...foundBy('packages/raft/test/engine/election.test.ts', /came back under its old id without its disk/, {
     'wiped-disk-counts': {
       what: 'H5: A node that lost its disk counts as its old incarnation',
       file: 'packages/core/src/vocabulary/ids.ts',

@@ -118,19 +118,15 @@ export const MEMBERS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy(
-    'packages/raft/test/engine/commit-delay.test.ts',
-    /is sent immediately by a leader that no longer votes, since it sends no further entries/,
-    {
-      'leader-counts-itself': {
-        what: 'Raft §6: A leader counts itself although it is no longer a voter',
-        file: 'packages/raft/src/engine/commit.ts',
-        find: 'quorumIndex(core.log.configuration, matchOf)',
-        replace:
-          "quorumIndex({ ...core.log.configuration, voters: [...core.log.configuration.voters.filter((member) => member.id !== self.split('@')[0]), { id: self.split('@')[0], incarnation: self.split('@')[1] } as never] }, matchOf)",
-      },
+  ...foundBy('packages/raft/test/engine/commit.test.ts', /does not count a leader that no longer votes/, {
+    'leader-counts-itself': {
+      what: 'Raft §6: A leader counts itself although it is no longer a voter',
+      file: 'packages/raft/src/engine/commit.ts',
+      find: 'quorumIndex(core.log.configuration, matchOf)',
+      replace:
+        "quorumIndex({ ...core.log.configuration, voters: [...core.log.configuration.voters.filter((member) => member.id !== self.split('@')[0]), { id: self.split('@')[0], incarnation: self.split('@')[1] } as never] }, matchOf)",
     },
-  ),
+  }),
   ...foundBy('packages/raft/test/scenarios/scenarios.test.ts', /confchange-add-two-auto\.txt/, {
     'two-changes-at-once': {
       what: 'Raft §6: A change begins while another is in progress',
