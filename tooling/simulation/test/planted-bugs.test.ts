@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { THOROUGH } from '@smalti/config/thorough';
 import { parseSync } from 'oxc-parser';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type ListedBug, loadBugs, loadList } from '../src/bugs/catalogue.ts';
 import { findMarks } from '../src/bugs/marks.ts';
 import { mutated } from '../src/bugs/plant.ts';
@@ -68,6 +68,16 @@ describe('sim:bugs', () => {
     ]);
   });
 
+  it('applies no bug to a file with uncommitted changes', async () => {
+    // Without its index, git reports every file as changed.
+    vi.stubEnv('GIT_INDEX_FILE', join(import.meta.dirname, 'no-such-index'));
+    onTestFinished(() => void vi.unstubAllEnvs());
+    expect(await run(SAMPLES, '--apply', 'harmless')).toEqual({
+      code: 1,
+      text: expect.stringMatching(/^cannot apply samples\/harmless: .*(first:\n.*quorum|not a git repo)/s),
+    });
+  });
+
   it('searches on from a stale seed, and prints the seed to record', async () => {
     expect(await run(SAMPLES, 'stale-seed')).toEqual({
       code: 0,
@@ -83,6 +93,7 @@ describe('sim:bugs', () => {
     ['failing-control', 'seed 3 fails without the bug'],
     ['load-error', 'the search crashed with exit code 1'],
     ['renamed-variable', 'the change uses an unknown name'],
+    ['renamed-method', 'the change uses an unknown name'],
   ])('does not count %s as found', async (id, why) => {
     const { code, text } = await run(SAMPLES, id);
     expect(text).toContain(why);
@@ -90,10 +101,12 @@ describe('sim:bugs', () => {
     expect(code).toBe(1);
   });
 
-  it.runIf(THOROUGH)('counts a failed test, but not a test file that fails to load', async () => {
-    const { text } = await run(SAMPLES, 'failed-test', 'unloadable-test', 'other-test');
+  it.runIf(THOROUGH)('counts a failed test, but no load error, timeout or empty selection', async () => {
+    const { text } = await run(SAMPLES.filter(({ run }) => typeof run === 'string'));
     expect(text).toMatch(/failed-test .*: found by packages\/raft\/test\/engine\/quorum.test.ts/);
     expect(text).toMatch(/unloadable-test .*: NOT FOUND: .* fails outside its tests: not loadable/);
-    expect(text).toMatch(/other-test .*: NOT FOUND: no test of /);
+    expect(text).toMatch(/other-test .*: NOT FOUND: no test of .* matches /);
+    expect(text).toMatch(/passing-test .*: NOT FOUND: the tests of .* pass/);
+    expect(text).toMatch(/slow-test .*: NOT FOUND: .* only times out/);
   });
 });

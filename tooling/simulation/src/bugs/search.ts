@@ -13,6 +13,8 @@ const DEFAULT_MAX_SEEDS = 40;
 const SEARCH_TIMEOUT_MS = 3_000_000;
 /** A test may have moved to the thorough run, whose fresh seeds are fixed here. */
 const TEST_ENVIRONMENT = { SMALTI_THOROUGH: '1', SMALTI_SEED: '1' };
+/** A busy machine can cause this failure, so it is no symptom. The product's own timeouts have other messages. */
+const VITEST_TIMEOUT = /(Test|Hook) timed out in \d+ms/;
 
 /** The job of `search-process.ts`. */
 export interface SearchRequest {
@@ -81,12 +83,17 @@ export class Search {
     const runner = this.#idleRunners.get(folder) ?? new TestRunner(folder, null, TEST_ENVIRONMENT);
     this.#idleRunners.delete(folder);
     const names = bug.symptom.source;
-    const run = async (sources: Readonly<Record<string, string>>): Promise<TestFailure | null> =>
-      (await runner.run({ tests: [{ test, limitMs: SEARCH_TIMEOUT_MS }], sources, names })).failure;
+    const run = async (sources: Readonly<Record<string, string>>): Promise<TestFailure | null> => {
+      const tests = [{ test, limitMs: SEARCH_TIMEOUT_MS }];
+      const { failure, passedCount } = await runner.run({ tests, sources, names });
+      if (failure === null && passedCount === 0) throw new Error(`no test of ${test} matches ${bug.symptom}`);
+      return failure;
+    };
     try {
       const failure = await run(Object.fromEntries(mutated(bug)));
-      if (failure === null) return notFound(`no test of ${test} that matches ${bug.symptom} fails`);
+      if (failure === null) return notFound(`the tests of ${test} that match ${bug.symptom} pass`);
       if (!failure.isInTest) return notFound(`${test} fails outside its tests: ${failure.how}`);
+      if (VITEST_TIMEOUT.test(failure.how)) return notFound(`${test} only times out: ${failure.how}`);
       checkNames(failure.how);
       const problem = await this.#control(bug, names, async () => (await run({}))?.how ?? null);
       if (problem !== null) return notFound(`${test} fails without the bug: ${problem}`);
@@ -114,12 +121,15 @@ async function runSeeds(request: SearchRequest): Promise<readonly SeedProblem[]>
     timeout: SEARCH_TIMEOUT_MS,
     killSignal: 'SIGKILL',
   });
+  // A seed blocks the child's event loop, so the child cannot notice that its parent is gone.
+  const kill = (): void => void child.kill('SIGKILL');
+  process.once('exit', kill);
   const problems: SeedProblem[] = [];
   child.on('message', (problem: SeedProblem) => problems.push(problem));
   const [[code, signal], errors] = await Promise.all([
     once(child, 'close'),
     child.stderr && text(child.stderr),
-  ]);
+  ]).finally(() => process.off('exit', kill));
   if (code === 0) return problems;
   const run = request.isPlanted ? 'the search' : 'the control run';
   if (child.killed) throw new Error(`${run} timed out after ${SEARCH_TIMEOUT_MS} ms`);
@@ -128,7 +138,7 @@ async function runSeeds(request: SearchRequest): Promise<readonly SeedProblem[]>
 
 /** @throws Error if the problem shows that the change refers to a name that the source no longer has. */
 function checkNames(problem: string): void {
-  const [unknown] = /\S+ is not defined/.exec(problem) ?? [];
+  const [unknown] = /\S+ is not (defined|a function)/.exec(problem) ?? [];
   if (unknown !== undefined) throw new Error(`the change uses an unknown name: ${unknown}`);
 }
 

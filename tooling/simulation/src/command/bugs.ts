@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -13,9 +14,9 @@ const USAGE = `sim:bugs [LIST | ID | LIST/ID]...: plants each selected bug, or a
 
   --list         list the bugs and their finders
   --first N      search from seed N, instead of from the recorded seed
-  --apply        write one bug into the sources of the working tree; \`git checkout\` undoes that
+  --apply        write one bug into its source files, which must have no uncommitted changes
 
-Exits with 0 if every bug was found, with 1 if not, and with 2 if an argument is invalid.`;
+Exits with 0 if every bug was found or applied, with 1 if not, and with 2 if an argument is invalid.`;
 
 /** Returns the command `sim:bugs` for these bugs. */
 export function bugsCommand(bugs: readonly ListedBug[]): Command {
@@ -23,9 +24,9 @@ export function bugsCommand(bugs: readonly ListedBug[]): Command {
     USAGE,
     (args) => flagsOf(args, bugs),
     async ({ selected, list, apply, first }, print) => {
-      if (list) for (const bug of selected) print(`${bug.name}  ${bug.what} (${finderOf(bug)})`);
-      else if (apply) for (const bug of selected) writeToSources(bug, print);
-      else return await findAll(selected, first, print);
+      if (apply) return selected.every((bug) => writeToSources(bug, print)) ? 0 : 1;
+      if (!list) return await findAll(selected, first, print);
+      for (const bug of selected) print(`${bug.name}  ${bug.what} (${finderOf(bug)})`);
       return 0;
     },
   );
@@ -50,10 +51,21 @@ async function findAll(bugs: readonly ListedBug[], first: number | undefined, pr
   return missed.length === 0 ? 0 : 1;
 }
 
-function writeToSources(bug: ListedBug, print: Print): void {
-  const sources = mutated(bug);
-  for (const [file, source] of sources) writeFileSync(join(ROOT, file), source);
-  print(`applied ${bug.name}: ${bug.what}\nto undo it: git checkout -- ${[...sources.keys()].join(' ')}`);
+/** @returns false if the bug was not written, because `git checkout` would undo more than the bug. */
+function writeToSources(bug: ListedBug, print: Print): boolean {
+  try {
+    const sources = mutated(bug);
+    const files = [...sources.keys()];
+    const status = ['--no-optional-locks', 'status', '--porcelain', '--', ...files];
+    const changes = execFileSync('git', status, { cwd: ROOT, encoding: 'utf8', stdio: 'pipe' }).trimEnd();
+    if (changes !== '') throw new Error(`commit or undo the changes to these files first:\n${changes}`);
+    for (const [file, source] of sources) writeFileSync(join(ROOT, file), source);
+    print(`applied ${bug.name}: ${bug.what}\nto undo it: git checkout -- ${files.join(' ')}`);
+    return true;
+  } catch (error) {
+    print(`cannot apply ${bug.name}: ${(error as Error).message}`);
+    return false;
+  }
 }
 
 function finderOf({ run, seed = 1 }: ListedBug): string {

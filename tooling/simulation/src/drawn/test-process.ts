@@ -79,11 +79,11 @@ async function run({ tests: files, sources, names = '' }: TestRequest): Promise<
   const began = performance.now();
   const worked = process.cpuUsage();
   let timer: NodeJS.Timeout | undefined;
-  const end = (failure: TestFailure | null): void => {
+  const end = (failure: TestFailure | null, passedCount = 0): void => {
     clearTimeout(timer);
     const { user, system } = process.cpuUsage(worked);
     const workMs = Math.round((user + system) / 1_000);
-    const answer: TestAnswer = { ms: Math.round(performance.now() - began), workMs, failure };
+    const answer: TestAnswer = { ms: Math.round(performance.now() - began), workMs, failure, passedCount };
     process.send?.(answer);
   };
   let current = '';
@@ -98,15 +98,18 @@ async function run({ tests: files, sources, names = '' }: TestRequest): Promise<
     tests.filter(({ moduleId }) => relative(ROOT, moduleId) === test),
   );
   const { testModules, unhandledErrors } = await vitest.runTestSpecifications(specifications);
+  let passedCount = 0;
   // Stop at the first failed file, because the files after it may still hold the results of an earlier run.
   for (const { test } of files) {
     const module = testModules.find(({ moduleId }) => relative(ROOT, moduleId) === test);
     const inTest = failedTestOf(module);
     const how = inTest ?? (module === undefined ? 'no such test' : messageOf(module.errors()[0]));
     if (how !== null) return end({ test, how, hangs: how.includes('timed out'), isInTest: inTest !== null });
+    passedCount += [...(module?.children.allTests('passed') ?? [])].length;
   }
   const how = messageOf(unhandledErrors[0]);
-  end(how === null ? null : { test: current, how, hangs: false, isInTest: false });
+  if (how === null) end(null, passedCount);
+  else end({ test: current, how, hangs: false, isInTest: false });
 }
 
 function failedTestOf(module: TestModule | undefined): string | null {

@@ -24,6 +24,8 @@ export interface TestAnswer {
   /** CPU time, which does not depend on the machine's load. */
   readonly workMs: number;
   readonly failure: TestFailure | null;
+  /** The number of tests that passed. It is 0 after a failure. */
+  readonly passedCount: number;
 }
 
 export interface TestFailure {
