@@ -135,6 +135,7 @@ export const BUGS: readonly Bug[] = [
       },
       'dead-waiter-stays': {
         what: 'A dead waiter is not evicted when its turn comes',
+        seed: 2,
         marks: { 'waiter-has-turn': 'false' },
         symptom: /stayed free/,
       },
@@ -538,10 +539,7 @@ export const BUGS: readonly Bug[] = [
     },
   }),
   ...foundBy(forced(['queue-controls'], ['clock-jump']), /^jobs-run-at-their-date:/, {
-    'date-ignores-calendar': {
-      what: 'A date is taken for a group time',
-      marks: { 'job-date': 'at' },
-    },
+    'date-ignores-calendar': { what: 'A date is taken for a group time', marks: { 'job-date': 'at' } },
   }),
   ...foundBy(forced(['schedules'], ['crash']), /^one-job-per-occurrence:/, {
     'fires-without-comparing': {
@@ -653,7 +651,18 @@ export const BUGS: readonly Bug[] = [
   ...foundBy(forced(['jobs'], []), /^nothing-is-left:.* the lease ".jobs/, {
     'given-back-job-keeps-lease': {
       what: 'A job that is given back keeps its lease',
-      marks: { 'hands-back': "'keep', this.terms.leaseMs" },
+      file: 'packages/collections/src/queue/job-lease.ts',
+      find: 'giveBack(delayMs = 0): Promise<void> {',
+      replace: 'giveBack(delayMs = 0): Promise<void> { return this.#settle(async () => {});',
+    },
+  }),
+  ...foundBy(forced(['job-features'], [], CLIENTS), /^nothing-is-left:/, {
+    'closed-events-observe': {
+      what: 'A reader of job events that has ended still observes its queue',
+      file: 'packages/collections/src/queue/events.ts',
+      find: '  onAbort([closed], () => observation.close());\n',
+      replace: '',
+      symptom: /^nothing-is-left:.* a subscription to ".features"/,
     },
   }),
   ...foundBy(forced([], ['burst']), /^nothing-is-left:/, {
@@ -695,14 +704,7 @@ export const BUGS: readonly Bug[] = [
       symptom: /^nothing-is-left:.* a subscription to "items"/,
     },
   }),
-  ...foundBy(forced(['watches', 'topics', 'job-features'], ['lost-replies'], CLIENTS), /^nothing-is-left:/, {
-    'closed-events-observe': {
-      what: 'A reader of job events that has ended still observes its queue',
-      file: 'packages/collections/src/queue/events.ts',
-      find: '  onAbort([closed], () => observation.close());\n',
-      replace: '',
-      symptom: /^nothing-is-left:.* a subscription to ".features"/,
-    },
+  ...foundBy(forced(['watches', 'topics'], ['lost-replies'], CLIENTS), /^nothing-is-left:/, {
     'cancel-skips-views': {
       what: 'A node ignores that a client cancels a watch',
       file: CONNECTION,
