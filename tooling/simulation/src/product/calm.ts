@@ -11,9 +11,9 @@ const JUMP_MS = 20;
 /** A lease from before the upgrade to state machine version 4 has ended after this time. */
 const OLD_LEASE_MS = 10_000;
 
-/** Returns false for a shape in which calls stall even without a fault: tiny buffers throttle replication, and tickets expire within seconds. */
-export function canBeCalm({ tuning, credential }: Shape): boolean {
-  return tuning !== 'small' && credential !== 'ticket';
+/** Returns false for a shape in which calls stall even without a fault: tiny buffers throttle replication, tickets expire within seconds, or calls wait for an upgrade. */
+export function canBeCalm({ tuning, credential, hasStalls }: Shape): boolean {
+  return tuning !== 'small' && credential !== 'ticket' && hasStalls !== true;
 }
 
 /**

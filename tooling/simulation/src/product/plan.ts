@@ -28,6 +28,8 @@ export interface Shape {
   readonly hasMemoryLimit: boolean;
   /** True if the applications also postpone, cancel, debounce and limit jobs. */
   readonly hasQueueControls: boolean;
+  /** True if a workload makes calls that wait for a newer state machine version. Each holds up the later calls of its process for 10 s. */
+  readonly hasStalls?: boolean;
 }
 
 /** What an application does. Each file in `workloads/` exports one as `workload`. */
@@ -36,6 +38,8 @@ export interface Workload {
   readonly situations: readonly string[];
   /** The state machine version without which the workload cannot start. Default: 3. */
   readonly since?: number;
+  /** The state machine version that some calls of the workload need, if that is more than `since`. */
+  readonly uses?: number;
   /** The workloads and faults that cannot share a cluster with this workload. */
   readonly excludes?: readonly string[];
   /** The solo faults that need the workload's state. Each is in every plan that has the workload and suits it. */
@@ -119,7 +123,7 @@ async function load<T>(folder: string, exported: string): Promise<ReadonlyMap<st
 export function drawPlan(seed: number): Plan {
   const random = new SimRandom(`plan ${seed}`);
   const isLiveness = seed % 4 === 0;
-  const shape = drawShape(random, isLiveness);
+  let shape = drawShape(random, isLiveness);
   const threats = namesOf(GENERAL_FAULTS, ({ threatens }) => threatens?.(shape) === true);
   const excludes = (a: string, b: string) => WORKLOADS.get(a)?.excludes?.includes(b) === true;
   const draw = (names: string[], count: number) => random.shuffle(names).slice(0, count);
@@ -133,6 +137,8 @@ export function drawPlan(seed: number): Plan {
     if (![...workloads, ...threats].some((other) => excludes(name, other) || excludes(other, name)))
       workloads.push(name);
   workloads.push(...namesOf(WORKLOADS, ({ isDemandedBy }) => isDemandedBy?.(shape) === true));
+  const version = shape.machineVersion ?? Number.POSITIVE_INFINITY;
+  shape = { ...shape, hasStalls: workloads.some((name) => (WORKLOADS.get(name)?.uses ?? 0) > version) };
 
   const fits = (name: string) =>
     FAULTS.get(name)?.suits?.(shape) !== false && !workloads.some((each) => excludes(each, name));

@@ -34,6 +34,7 @@ interface Logged {
 
 /** Puts jobs with priorities and deduplication keys, cancels some, follows their progress, and reads the queue's events. */
 export const workload: Workload = {
+  uses: 4,
   situations: [
     'completed job',
     'dead job',

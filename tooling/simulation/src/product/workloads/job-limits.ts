@@ -20,6 +20,7 @@ const OPTIONS = {
 
 /** Puts keyed jobs and awaits their results, works on them under a rate limit, and uses a rate limiter. */
 export const workload: Workload = {
+  uses: 4,
   situations: [
     'job result',
     'job behind its key',

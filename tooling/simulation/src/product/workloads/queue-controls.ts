@@ -208,8 +208,11 @@ export const workload: Workload = {
     };
 
     return {
-      run: (app) =>
-        Promise.all([
+      async run(app) {
+        // A worker that cannot store its limits would hold up the calls of the other workloads for as long as the upgrade is missing.
+        if (shape.machineVersion !== null) while (!hasVersion5()) await app.sleep(500);
+        if (!app.isOpen) return;
+        await Promise.all([
           queueOf<Order>(app, 'limited').work(
             (job) =>
               limited({ app, job, group: '' }, ['queue-concurrency-holds', LIMITS.queueConcurrency], () =>
@@ -222,7 +225,8 @@ export const workload: Workload = {
             const step = app.random.pick([order, order, debounce, debounce, debounce, pause, empty]);
             if (hasVersion5()) await step(app);
           }),
-        ]),
+        ]);
+      },
       async check(app) {
         if (!hasVersion5()) return;
         // A date is converted by the voters' clocks when the job is put. If they were behind, the manual advises `retry`.

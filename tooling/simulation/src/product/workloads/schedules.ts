@@ -18,6 +18,7 @@ const MAX_CORRECTION_MS = 3 * 3_600_000;
  * restart is a deploy or a rollback, and sets the other again and again. A fifth schedule is also run by hand.
  */
 export const workload: Workload = {
+  uses: 5,
   situations: ['call occurrence'],
   // An hour of occurrences would only lengthen the run.
   excludes: ['session-expiry'],
