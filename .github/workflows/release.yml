@@ -31,7 +31,7 @@ jobs:
         with:
           version-script: npx -y pnpm@10 release:version
           publish-script: npx -y pnpm@10 release --publish
-          commit-message: 'all: version the packages'
-          pr-title: 'all: version the packages'
+          commit-message: "all: version the packages"
+          pr-title: "all: version the packages"
         env:
           NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}

@@ -2,7 +2,7 @@ name: Thorough tests
 
 on:
   schedule:
-    - cron: '17 2 * * *'
+    - cron: "17 2 * * *"
   workflow_dispatch:
     inputs:
       seed:
@@ -16,7 +16,17 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [containers, releases, processes, product, core, integration, packages, core-bugs, product-bugs, feature-bugs]
+        part:
+          - containers
+          - releases
+          - processes
+          - product
+          - core
+          - integration
+          - packages
+          - core-bugs
+          - product-bugs
+          - feature-bugs
     runs-on: ubuntu-latest
     timeout-minutes: 90
     # The tests install Debian's packages, create network namespaces, mount file systems and run containers.

@@ -1,3 +1,4 @@
+import { oneIn } from '@smalti/config/thorough';
 import { SimRandom } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { defineMachine, jsonCodec, mapOf, type NodeMachine, type Smalti } from '../src/index.ts';
@@ -264,11 +265,14 @@ async function electAnother(cluster: TestCluster): Promise<void> {
   expect(leaders.filter((leader) => leader !== null && leader !== old)).toHaveLength(2);
 }
 
-it.each([1, 2])('seed %i gives the same events at the same times with and without skipping', async (seed) => {
-  const [skipped, waited] = [await story(seed, true), await story(seed, false)];
-  expect([...skipped.keys()].sort()).toEqual([...waited.keys()].sort());
-  expect([...skipped.keys()]).toEqual(expect.arrayContaining(['0 elections', '0 clock warnings']));
-  expect(skipped.size).toBe(14);
-  // Estimates of group time are refreshed at other moments, and a tick may wait 25 ms.
-  for (const [what, at] of waited) expect(Math.abs(Number(skipped.get(what)) - at), what).toBeLessThan(250);
-});
+it.each(oneIn(2, [1, 2]))(
+  'seed %i gives the same events at the same times with and without skipping',
+  async (seed) => {
+    const [skipped, waited] = [await story(seed, true), await story(seed, false)];
+    expect([...skipped.keys()].sort()).toEqual([...waited.keys()].sort());
+    expect([...skipped.keys()]).toEqual(expect.arrayContaining(['0 elections', '0 clock warnings']));
+    expect(skipped.size).toBe(14);
+    // Estimates of group time are refreshed at other moments, and a tick may wait 25 ms.
+    for (const [what, at] of waited) expect(Math.abs(Number(skipped.get(what)) - at), what).toBeLessThan(250);
+  },
+);

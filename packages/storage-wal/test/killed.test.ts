@@ -5,7 +5,7 @@ import { describe, it } from 'vitest';
 
 const killed = childProcessLogStore({ program: new URL('./wal-process.ts', import.meta.url) });
 // Run only the cases that need a real process: kills during writes, and locking. Simulations cover the rest with many seeds.
-const ids = ['reopen', 'crash-completed', 'crash-anywhere', 'lock'].map((id) => `log-store/${id}`);
+const ids = ['reopen', 'crash-anywhere', 'lock'].map((id) => `log-store/${id}`);
 const cases = logStoreSuite(killed, { seeds: 1 }).filter(({ id, requires }) =>
   THOROUGH ? requires.length > 0 : ids.includes(id),
 );

@@ -53,7 +53,7 @@ describe('the workflows', () => {
   const text = paths.map((path) => readFileSync(join(root, path), 'utf8')).join('\n');
 
   it('run every part each night', () => {
-    expect(/^ +part: \[(.*)\]$/m.exec(text)?.[1]?.split(', ')).toEqual(Object.keys(PARTS));
+    expect(/ part:\n((?: +- .*\n)+)/.exec(text)?.[1]?.match(/\w[\w-]*/g)).toEqual(Object.keys(PARTS));
   });
 
   it('call only scripts that exist', () => {

@@ -31,10 +31,10 @@ beforeAll(async () => {
   const plugins = {
     transport: (given: WsTransportOptions) => wsTransport({ ...given, limits: { redialMaxMs: 50 } }),
   };
-  // Scripts get 2 s, so that none of them times out on a busy host.
+  // Scripts get 2 s, and slow ones the most that is allowed, so that none of them times out on a busy host.
   [redis, member] = await Promise.all([
     startRedis(),
-    openMember({ ...options, plugins, timing: { electionMinMs: 8_000 } }),
+    openMember({ ...options, plugins, scriptTimeLimitMs: 4_000, timing: { electionMinMs: 8_000 } }),
   ]);
   port = Number(member.node.resp.split(':')[1]);
   await vi.waitFor(async () => expect(await send([['EVAL', 'return 1', '0']])).toEqual([':1']), 20_000);

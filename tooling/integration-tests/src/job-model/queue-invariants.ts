@@ -131,7 +131,8 @@ export class QueueInvariants {
     if (job.dedupKey === '' || job.startedAtVersion < 5) return;
     for (const liveId of this.#idsIn(machine, 'waiting', 'delayed', 'running')) {
       const other = this.#jobs.get(liveId);
-      const overlaps = other !== job && other?.dedupKey === job.dedupKey && other.startedAtVersion >= 5;
+      const overlaps =
+        other !== job && other?.dedupKey === job.dedupKey && (other.startedAtVersion ?? 0) >= 5;
       ok(!overlaps, 'promise: two started jobs have one deduplication key');
     }
   }

@@ -1,4 +1,4 @@
-import { often, oneIn } from '@smalti/config/thorough';
+import { often, THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { randomRun } from '../../src/random-run.ts';
 
@@ -33,7 +33,7 @@ describe('acknowledged writes survive random faults while nodes catch up', () =>
   });
 });
 
-it.each(oneIn(2, ['wal', 'memory'] as const))(
+it.runIf(THOROUGH).each(['wal', 'memory'] as const)(
   'a seed gives the same run each time, including its sessions (%s)',
   { timeout: 40_000 },
   async (storage) => {

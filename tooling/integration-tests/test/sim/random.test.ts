@@ -1,4 +1,4 @@
-import { often, oneIn } from '@smalti/config/thorough';
+import { often, THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { randomRun as run } from '../../src/random-run.ts';
 
@@ -30,17 +30,19 @@ describe('under random faults, acknowledged writes survive and are applied once,
   });
 });
 
-describe('the run of a seed', () => {
-  it.each(
-    oneIn(2, [
-      ['wal', 3],
-      ['memory', 5],
-    ] as const),
-  )('is the same each time, to the last event (%s, %i nodes)', { timeout: 40_000 }, async (storage, size) => {
-    const first = await run(7, size, storage);
-    const again = await run(7, size, storage);
-    expect(again.digest).toBe(first.digest);
-    expect([...again.clients.acknowledged]).toEqual([...first.clients.acknowledged]);
-    expect((await run(8, size, storage)).digest).not.toBe(first.digest);
-  });
+describe.runIf(THOROUGH)('the run of a seed', () => {
+  it.each([
+    ['wal', 3],
+    ['memory', 5],
+  ] as const)(
+    'is the same each time, to the last event (%s, %i nodes)',
+    { timeout: 40_000 },
+    async (storage, size) => {
+      const first = await run(7, size, storage);
+      const again = await run(7, size, storage);
+      expect(again.digest).toBe(first.digest);
+      expect([...again.clients.acknowledged]).toEqual([...first.clients.acknowledged]);
+      expect((await run(8, size, storage)).digest).not.toBe(first.digest);
+    },
+  );
 });
