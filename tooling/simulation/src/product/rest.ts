@@ -75,10 +75,7 @@ function holdingsOf({ id, process, endpoint, host }: TestNode): string[] {
 
 /** Returns the leases of a cluster that has just recovered. Those that are not renewed from now on may belong to dead processes. */
 export function possibleOrphans(cluster: Cluster): ReadonlySet<string> {
-  const checkpoints = cluster.nodes
-    .flatMap(holdingsOf)
-    .filter((what) => what.startsWith('a checkpoint lease'));
-  return new Set([...leasesOf(cluster), ...checkpoints]);
+  return new Set(leasesOf(cluster));
 }
 
 /** Ends the work of all processes, while their nodes and connections stay open. Only `orphans` may then be left, until they expire. */
@@ -96,6 +93,9 @@ export async function checkRest(cluster: Cluster, checker: App, orphans: Readonl
   for (const app of apps) app.stop();
   await world.within('close-ends', 2 * DRAIN_MS, 'close()', drained);
   await demandNone(RELEASE_MS, () => leasesOf(cluster));
-  await demandNone(CLEANUP_MS, holdings);
+  // A sync session leaves its checkpoint leases to expire, so that the next session can use the chunks that it has fetched.
+  await demandNone(CLEANUP_MS, () => holdings().filter((what) => !what.startsWith('a checkpoint lease')));
   await demandNone(EXPIRY_MS, () => [...leasesOf(cluster), ...holdings()], new Set());
+  await cluster.leader?.process?.member.group.checkpoints.take();
+  await demandNone(CLEANUP_MS, holdings);
 }
