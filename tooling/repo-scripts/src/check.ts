@@ -10,7 +10,7 @@ import { parseArgs } from 'node:util';
 import { type Package, packageOf, readRepository, type TouchedTest, touchedTests } from '@smalti/repo-checks';
 import { type CheckResult, checkVerdict } from './report.ts';
 import { findTestFiles } from './test-parts.ts';
-import { lint, root, run, turbo, vitestCommand } from './turbo.ts';
+import { lint, root, run, turbo, typecheck, vitestCommand } from './turbo.ts';
 
 const LIMIT_MS = 110_000;
 /** The assumed duration of a test file that has never run here, and the startup overhead per package. */
@@ -35,15 +35,11 @@ if (changed.length === 0) {
 
 /** Returns the exit code. */
 function check(): number {
-  const filters = [
-    `--filter=...[${since}]`,
-    '--output-logs=errors-only',
-    '--continue=dependencies-successful',
-  ];
   const failed = [
     failureOf('lint', lint()),
     failureOf('rules', run(process.execPath, ['tooling/repo-checks/src/main.ts'], { output: 'inherit' })),
-    failureOf('types', turbo(['run', 'build', 'typecheck', ...filters], { output: 'inherit' })),
+    failureOf('build', turbo(['run', 'build', '--output-logs=errors-only'], { output: 'inherit' })),
+    failureOf('types', typecheck()),
   ].flat();
   const tests = test();
   const { text, exitCode } = checkVerdict({ ...tests, failed: [...failed, ...tests.failed] });

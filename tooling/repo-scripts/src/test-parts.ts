@@ -69,7 +69,7 @@ const needsRealTime = (path: string) => needsMachine(path) || path.includes('/te
 const folderOf = (path: string) => path.split('/', 2).join('/');
 
 /** Schedules test files. Tests with real processes depend on real time, so they run last, where other tests cannot starve them. */
-export function planStages(files: readonly string[], cores: number): Stage[] {
+export function planStages(files: readonly string[], cores: number, thorough: boolean): Stage[] {
   const batchEach = (paths: readonly string[]) =>
     paths.map((path) => ({ folder: folderOf(path), files: [path] }));
   const timed = files.filter(needsRealTime);
@@ -86,8 +86,8 @@ export function planStages(files: readonly string[], cores: number): Stage[] {
     {
       name: 'tests with real processes',
       batches: batchEach(timed.filter((path) => !needsMachine(path))),
-      // These tests spend most of their time waiting for elections and for other processes.
-      concurrency: 2,
+      // These tests spend most of their time waiting for elections and for other processes. The thorough ones cause more load.
+      concurrency: thorough ? 2 : 3,
     },
     {
       name: 'tests that need the whole machine',

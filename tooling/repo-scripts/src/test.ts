@@ -24,7 +24,7 @@ import {
 } from './report.ts';
 import { setUp } from './set-up.ts';
 import { type Batch, findTestFiles, PARTS, partOf, planStages, type Stage } from './test-parts.ts';
-import { lint, root, runNode, turbo, vitestCommand } from './turbo.ts';
+import { lint, root, runNode, turbo, typecheck, vitestCommand } from './turbo.ts';
 
 /** Fresh seeds start at a number up to this one. */
 const MAX_FIRST_SEED = 900_000_000;
@@ -48,13 +48,14 @@ const phases: Timing[] = [];
 const fileTimes: Timing[] = [];
 
 const notInstalled = await phase('set-up', () => setUp(requirementsOfRun(isThorough)));
-await check('build', () => runTask('build'));
+await check('build', build);
 if (parts.includes('packages')) {
-  await check('typecheck', () => runTask('typecheck'));
+  await check('typecheck', typecheck);
   await check('lint', lint);
 }
 const files = findTestFiles(root, isThorough).filter((path) => parts.includes(partOf(path) ?? ''));
-for (const stage of planStages(files, availableParallelism())) await phase(stage.name, () => runStage(stage));
+for (const stage of planStages(files, availableParallelism(), isThorough))
+  await phase(stage.name, () => runStage(stage));
 for (const name of isThorough ? parts : []) {
   const { bugs } = PARTS[name] ?? {};
   if (bugs !== undefined) await phase(name, () => findBugs(name, bugs));
@@ -98,9 +99,9 @@ function fail(what: string): void {
   counts = add(counts, { passed: 0, failed: 1 });
 }
 
-function runTask(name: string) {
+function build() {
   const flags = ['--continue=dependencies-successful', '--output-logs=errors-only'];
-  return turbo(['run', name, ...flags], { output: 'inherit' });
+  return turbo(['run', 'build', ...flags], { output: 'inherit' });
 }
 
 async function runStage({ batches, concurrency }: Stage): Promise<void> {

@@ -2,8 +2,10 @@
  * Runs Turborepo on this repository without telemetry, remote cache or update notices.
  *
  * Usage: node turbo.ts <arguments of turbo>
+ *        node turbo.ts typecheck
  */
 import { type ChildProcessByStdio, type SpawnSyncReturns, spawn, spawnSync } from 'node:child_process';
+import { globSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { recordFullBuild } from '@smalti/config/stale-builds';
@@ -13,16 +15,14 @@ export const root = join(import.meta.dirname, '..', '..', '..');
 
 // The tools run as Node.js scripts, because on Windows their commands are `.cmd` files, which only a shell can start.
 const TURBO = join(root, 'node_modules/turbo/bin/turbo');
+const TSC = join(root, 'node_modules/typescript/bin/tsc');
 const BIOME = join(root, 'node_modules/@biomejs/biome/bin/biome');
 
 const PIPE_GRACE_MS = 5_000;
 
-const TURBO_ENV = {
-  TURBO_TELEMETRY_DISABLED: '1',
-  TURBO_NO_UPDATE_NOTIFIER: '1',
-  // The TypeScript compiler is a Go program that keeps nearly all that it allocates, so collecting garbage less often saves time.
-  GOGC: '400',
-};
+/** The TypeScript compiler is a Go program that keeps nearly all that it allocates, so collecting garbage less often saves time. */
+const COMPILER_ENV = { GOGC: '300' };
+const TURBO_ENV = { TURBO_TELEMETRY_DISABLED: '1', TURBO_NO_UPDATE_NOTIFIER: '1', ...COMPILER_ENV };
 
 export interface CommandOptions {
   /** Environment variables in addition to this process's own. */
@@ -54,6 +54,18 @@ export function run(
 
 export function lint(): SpawnSyncReturns<string> {
   return run(process.execPath, [BIOME, 'check', '--error-on-warnings'], { output: 'inherit' });
+}
+
+/**
+ * Checks the types of all packages, with their tests. The packages must be built. One compiler process takes a third of the time of one for
+ * each package. `--force` is needed because the compiler would not notice that a dependency's build has changed.
+ */
+export function typecheck(): SpawnSyncReturns<string> {
+  const projects = globSync('{packages,apps,tooling}/*/tsconfig.json', { cwd: root });
+  return run(process.execPath, [TSC, '--build', '--force', ...projects], {
+    output: 'inherit',
+    env: COMPILER_ENV,
+  });
 }
 
 /** Runs Turborepo to completion. A successful build of all packages is recorded, so that later tests trust the builds. */
@@ -119,7 +131,8 @@ function isFullBuild([command, task, ...flags]: readonly string[]): boolean {
 }
 
 if (import.meta.main) {
-  const result = turbo(process.argv.slice(2), { output: 'inherit' });
+  const args = process.argv.slice(2);
+  const result = args[0] === 'typecheck' ? typecheck() : turbo(args, { output: 'inherit' });
   if (result.error !== undefined) console.error(`cannot run turbo: ${result.error.message}`);
   process.exitCode = result.status ?? 1;
 }
