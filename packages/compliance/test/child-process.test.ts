@@ -9,7 +9,7 @@ const only = (...ids: readonly string[]) =>
   cases.filter(({ id }) => ids.includes(id.replace('log-store/', '')));
 
 describe('a store in a child process', () => {
-  it('forwards getters, calls, callbacks in order, and errors unchanged', async () => {
+  it.runIf(THOROUGH)('forwards getters, calls, callbacks in order, and errors unchanged', async () => {
     const seen = only(
       'visible-at-once',
       'ordered-completions',

@@ -15,7 +15,7 @@ function plain(bugs: Bugs = {}, abilities = ABILITIES): StateSyncFactory<PlainMe
   return { abilities, create: () => plainStrategy(bugs), heldBytes: 64 * 1024 };
 }
 
-registerCases({ describe, it }, 'a plain strategy', oneIn(8, stateSyncSuite(plain())));
+registerCases({ describe, it }, 'a plain strategy', oneIn(20, stateSyncSuite(plain())));
 
 describe('the state sync suite', () => {
   /** Runs a case, and returns the reason for its failure, or null. */
@@ -51,7 +51,7 @@ describe('the state sync suite', () => {
     ['fails without a reason', { throwsPlainError: true }, 'deadline', /CANNOT_SYNC/],
     ['changes its identity each time', { changesItsName: true }, 'identity', /name, signature and versions/],
   ];
-  it.each(oneIn(3, broken))('detects a strategy that %s', async (_, bugs, id, why) => {
+  it.each(oneIn(6, broken))('detects a strategy that %s', async (_, bugs, id, why) => {
     expect(await failure(plain(bugs), id)).toMatch(why);
   });
 

@@ -12,7 +12,7 @@ const own = join(import.meta.dirname, '..');
 const scratch = mkdtempSync(join(own, '.generated-'));
 afterAll(() => rmSync(scratch, { recursive: true }));
 
-it.each(oneIn(2, kinds))('creates a %s that passes its suite', async (kind) => {
+it.each(oneIn(4, kinds))('creates a %s that passes its suite', async (kind) => {
   const folder = createPlugin({ kind, place: `@me/my-${kind}`, cwd: scratch });
   const test = join(folder, 'test', 'compliance.test.ts');
   // Use fewer seeds than a plugin's author would.

@@ -9,4 +9,4 @@ const cases = stateSyncSuite<MirrorMessage>({
   heldBytes: 128 * 1024,
 });
 
-registerCases({ describe, it }, 'mirror', oneIn(4, cases));
+registerCases({ describe, it }, 'mirror', oneIn(12, cases));

@@ -28,4 +28,4 @@ function output<T extends LogReplayMessage['type']>(
   return (message) => [message.type === type ? change(message as never) : message];
 }
 
-registerCases({ describe, it }, 'log replay', oneIn(2, stateSyncSuite(factory)));
+registerCases({ describe, it }, 'log replay', oneIn(4, stateSyncSuite(factory)));

@@ -1,3 +1,4 @@
+import { THOROUGH } from '@smalti/config/thorough';
 import { expect, it } from 'vitest';
 import { defineMachine, mapOf } from '../src/index.ts';
 import { type Exploration, ExploreError, explore } from '../src/testing.ts';
@@ -36,7 +37,7 @@ it('finds a payment that is made twice, and its seed replays exactly', async () 
   expect(replayed.message).toBe(found.message);
 });
 
-it('passes an idempotent payment', () => explore({ seeds: 10 }, payments(true)));
+it.runIf(THOROUGH)('passes an idempotent payment', () => explore({ seeds: 10 }, payments(true)));
 
 it('injects each kind of fault, stops the work of a crashed node, and restarts its worker', async () => {
   const lines: string[] = [];

@@ -1,4 +1,4 @@
-import { oneIn } from '@smalti/config/thorough';
+import { THOROUGH } from '@smalti/config/thorough';
 import { SimRandom } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { defineMachine, jsonCodec, mapOf, type NodeMachine, type Smalti } from '../src/index.ts';
@@ -158,7 +158,7 @@ describe('a long advance', () => {
     expect(await cluster.nodes[0]?.map('users').increment('count', 1)).toMatchObject({ value: 1 });
   });
 
-  it('lets a node and a client write after their client sessions have expired', async () => {
+  it.runIf(THOROUGH)('lets a node and a client write after their client sessions have expired', async () => {
     await using cluster = await testCluster({ nodes: 1, now: START });
     const counters = [cluster.node('n1'), await cluster.connect()].map((process) => process.map('users'));
     for (const counter of counters) await counter.increment('count', 1);
@@ -265,7 +265,7 @@ async function electAnother(cluster: TestCluster): Promise<void> {
   expect(leaders.filter((leader) => leader !== null && leader !== old)).toHaveLength(2);
 }
 
-it.each(oneIn(2, [1, 2]))(
+it.runIf(THOROUGH).each([1, 2])(
   'seed %i gives the same events at the same times with and without skipping',
   async (seed) => {
     const [skipped, waited] = [await story(seed, true), await story(seed, false)];

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { freeAddresses } from '@smalti/config/free-port';
+import { THOROUGH } from '@smalti/config/thorough';
 import { silentLogger } from '@smalti/core';
 import { afterAll, describe, expect, expectTypeOf, it, vi } from 'vitest';
 import { defineMachine, jsonCodec, type NodeMachine, openSmalti, RejectCommand } from '../src/index.ts';
@@ -135,7 +136,7 @@ describe('three members with a defined machine', { timeout: 90_000 }, () => {
     }
   });
 
-  it('is backed up, restored and recovered by the command line', async () => {
+  it.runIf(THOROUGH)('is backed up, restored and recovered by the command line', async () => {
     const file = join(home, 'shop.smalti');
     const place = ['--listen', addresses[3] as string, ...KEY_FILE];
     const { id } = member(1).group.status();

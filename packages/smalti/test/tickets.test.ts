@@ -335,34 +335,39 @@ describe('a node', PATIENT, () => {
     );
   });
 
-  it('starts while its identity provider is down, and lets a client wait for the keys', async () => {
-    const { publicKey, privateKey } = generateKeyPairSync('rsa', { modulusLength: 2_048 });
-    const keys = [{ ...publicKey.export({ format: 'jwk' }), kid: 'a', use: 'sig', alg: 'RS256' }];
-    let status = 502;
-    const provider = createServer((_, response) => response.writeHead(status).end(JSON.stringify({ keys })));
-    onTestFinished(() => provider.close().closeAllConnections());
-    await once(provider.listen(0, '127.0.0.1'), 'listening');
-    const issuer = `http://127.0.0.1:${(provider.address() as AddressInfo).port}/`;
-    await using node = await openSmalti({
-      ...served,
-      ticketJwksUrl: `${issuer}keys`,
-      ticketIssuer: issuer,
-      ticketAudience: 'shop',
-    });
-    const key = JSON.stringify({ ...privateKey.export({ format: 'jwk' }), kid: 'a' });
-    const ticket = await issueTicket({
-      key,
-      issuer,
-      audience: 'shop',
-      subject: 'ada',
-      grants: { read: ['a'] },
-    });
-    const headers = { authorization: `Bearer ${ticket}` };
-    expect((await fetch(`http://${node.servers.http}/kv/a`, { headers })).status).toBe(503);
-    status = 200;
-    await using client = await connectSmalti(node.servers.http as string, { ticket, logger });
-    expect(await client.cell('a').get()).toBeUndefined();
-  });
+  it.runIf(THOROUGH)(
+    'starts while its identity provider is down, and lets a client wait for the keys',
+    async () => {
+      const { publicKey, privateKey } = generateKeyPairSync('rsa', { modulusLength: 2_048 });
+      const keys = [{ ...publicKey.export({ format: 'jwk' }), kid: 'a', use: 'sig', alg: 'RS256' }];
+      let status = 502;
+      const provider = createServer((_, response) =>
+        response.writeHead(status).end(JSON.stringify({ keys })),
+      );
+      onTestFinished(() => provider.close().closeAllConnections());
+      await once(provider.listen(0, '127.0.0.1'), 'listening');
+      const issuer = `http://127.0.0.1:${(provider.address() as AddressInfo).port}/`;
+      await using node = await openSmalti({
+        ...served,
+        ticketJwksUrl: `${issuer}keys`,
+        ticketIssuer: issuer,
+        ticketAudience: 'shop',
+      });
+      const key = JSON.stringify({ ...privateKey.export({ format: 'jwk' }), kid: 'a' });
+      const ticket = await issueTicket({
+        key,
+        issuer,
+        audience: 'shop',
+        subject: 'ada',
+        grants: { read: ['a'] },
+      });
+      const headers = { authorization: `Bearer ${ticket}` };
+      expect((await fetch(`http://${node.servers.http}/kv/a`, { headers })).status).toBe(503);
+      status = 200;
+      await using client = await connectSmalti(node.servers.http as string, { ticket, logger });
+      expect(await client.cell('a').get()).toBeUndefined();
+    },
+  );
 
   it('uses a validator plugin for the calls to a custom machine', async () => {
     const ticketValidator: TicketValidator = {

@@ -11,4 +11,4 @@ const killed = childProcessLogStore({
 const ids = ['reopen', 'crash-completed', 'crash-anywhere', 'lock', 'refusal'].map((id) => `log-store/${id}`);
 const cases = logStoreSuite(killed, { seeds: 1 }).filter(({ id }) => ids.includes(id));
 
-registerCases({ describe, it }, 'the log store suite, on a real disk, killed', oneIn(2, cases));
+registerCases({ describe, it }, 'the log store suite, on a real disk, killed', oneIn(3, cases));

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { logStoreSuite, registerCases, simulatedLogStore } from '@smalti/compliance';
 import { childProcessLogStore } from '@smalti/compliance/child-process';
+import { THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { openTinyStore } from '../src/tiny-store.ts';
 
@@ -9,7 +10,7 @@ registerCases({ describe, it }, 'the tiny store', logStoreSuite(open, { seeds: 1
 
 const killed = childProcessLogStore({ program: new URL('./tiny-process.ts', import.meta.url) });
 const crashes = logStoreSuite(killed, { seeds: 1 }).filter(({ id }) => id.includes('crash-completed'));
-registerCases({ describe, it }, 'the tiny store on a real disk, killed', crashes);
+if (THOROUGH) registerCases({ describe, it }, 'the tiny store on a real disk, killed', crashes);
 
 it('has 100 lines apart from its imports', () => {
   const text = readFileSync(new URL('../src/tiny-store.ts', import.meta.url), 'utf8');

@@ -1,4 +1,5 @@
 import { stripTypeScriptTypes } from 'node:module';
+import { THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { drawn } from '../src/command/drawn.ts';
 import { changesOf, shuffled } from '../src/drawn/drawn-change.ts';
@@ -115,7 +116,7 @@ describe('mutation sites', () => {
   });
 });
 
-it('tests see a changed source, and no other run does', { timeout: 120_000 }, async () => {
+it.runIf(THOROUGH)('tests see a changed source, and no other run does', { timeout: 120_000 }, async () => {
   const runner = new TestRunner('packages/core');
   const test = 'packages/core/test/skip.test.ts';
   const file = 'packages/core/src/entry/skip.ts';

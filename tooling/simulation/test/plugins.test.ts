@@ -1,3 +1,4 @@
+import { THOROUGH } from '@smalti/config/thorough';
 import { cursor, Framer, toClusterId, toPeerId } from '@smalti/core';
 import { SimRandom, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
@@ -7,7 +8,7 @@ import { courierCodec } from '../src/world/ways/courier-messages.ts';
 import { Unruly } from '../src/world/ways/unruly.ts';
 
 describe('third-party sync strategies', () => {
-  it('bring a follower up to date, although they sometimes misbehave', async () => {
+  it.runIf(THOROUGH)('bring a follower up to date, although they sometimes misbehave', async () => {
     const plan = draw('plugins', { lengthMs: 4_000 });
     const plugins = { first: true, choose: 'first' } as const;
     const settings = { ...plan.settings, founding: 'first', plugins, quiet: false } as const;

@@ -1,3 +1,4 @@
+import { THOROUGH } from '@smalti/config/thorough';
 import {
   type Anchor,
   CHECKPOINT_VERSION,
@@ -131,27 +132,30 @@ describe('the checkpoints of a group', () => {
     expect(world.nodes.map(({ repairs }) => repairs.length > 0)).toEqual([false, true, false]);
   });
 
-  it('are kept by a node so slow that dozens were agreed meanwhile, and reveal its divergence', async () => {
-    const world = new CheckpointerWorld(3, { everyEntries: 4 });
-    const slow = world.at(2);
-    slow.begin({ everyEntries: 4, cutBytesPerSecond: 64 * 1024 });
-    for (const node of world.nodes) node.ballast = 96 * 1024;
-    const grow = async (): Promise<void> => {
-      for (let i = 0; i < 250; i++) {
-        world.command();
-        await world.sim.runFor(20);
-      }
-    };
-    await grow();
-    expect(world.outcomes().length).toBeGreaterThan(70);
-    expect(slow.announced.length).toBeGreaterThan(1);
-    const newest = slow.store.manifests().findLast(({ agreed }) => agreed);
-    expect(newest?.anchor).toEqual(slow.announced.at(-1)?.at);
-    expect(slow.quarantined).toBeNull();
-    slow.odd = 'rot';
-    await grow();
-    expect(slow.quarantined).not.toBeNull();
-  });
+  it.runIf(THOROUGH)(
+    'are kept by a node so slow that dozens were agreed meanwhile, and reveal its divergence',
+    async () => {
+      const world = new CheckpointerWorld(3, { everyEntries: 4 });
+      const slow = world.at(2);
+      slow.begin({ everyEntries: 4, cutBytesPerSecond: 64 * 1024 });
+      for (const node of world.nodes) node.ballast = 96 * 1024;
+      const grow = async (): Promise<void> => {
+        for (let i = 0; i < 250; i++) {
+          world.command();
+          await world.sim.runFor(20);
+        }
+      };
+      await grow();
+      expect(world.outcomes().length).toBeGreaterThan(70);
+      expect(slow.announced.length).toBeGreaterThan(1);
+      const newest = slow.store.manifests().findLast(({ agreed }) => agreed);
+      expect(newest?.anchor).toEqual(slow.announced.at(-1)?.at);
+      expect(slow.quarantined).toBeNull();
+      slow.odd = 'rot';
+      await grow();
+      expect(slow.quarantined).not.toBeNull();
+    },
+  );
 
   it('H26: are shared by fifty requests per node, with one more for requests made meanwhile', async () => {
     const world = new CheckpointerWorld(3);

@@ -1,5 +1,6 @@
 import { type IncomingMessage, request } from 'node:http';
 import { verifyArchive } from '@smalti/backup';
+import { THOROUGH } from '@smalti/config/thorough';
 import { until } from '@smalti/config/until';
 import { SmaltiError, silentLogger } from '@smalti/core';
 import { machineOf, OLD_CLUSTER, TestCheckpoints } from '@smalti/fixtures/checkpoints';
@@ -159,7 +160,7 @@ describe('GET /admin/backup', () => {
     expect(logged).toEqual(['a backup was interrupted']);
   });
 
-  it('serves two readers at a time', async () => {
+  it.runIf(THOROUGH)('serves two readers at a time', async () => {
     await checkpoints.keep(machineOf(150_000), 10);
     const idle = [await openWithoutReading(), await openWithoutReading()];
     const third = await ask();

@@ -1,4 +1,5 @@
 import { needs } from '@smalti/config/requirements';
+import { THOROUGH } from '@smalti/config/thorough';
 import { silentLogger } from '@smalti/core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { RespServer } from '../../src/resp/index.ts';
@@ -252,14 +253,14 @@ describe('a subscriber', () => {
     await vi.waitFor(() => expect(server.broker.subscribersOf('channel', 'slow')).toBe(0));
   });
 
-  it('is disconnected if its pattern takes too long to match', async () => {
+  it.runIf(THOROUGH)('is disconnected if its pattern takes too long to match', async () => {
     const subscriber = connect();
     await exchange(subscriber, `PSUBSCRIBE *${'a'.repeat(20_000)}b`);
     expect(await exchange(connect(), `PUBLISH ${'a'.repeat(60_000)} 1`)).toEqual([':0']);
     expect(await subscriber.rest()).toBe('');
   });
 
-  it('is disconnected if a burst of messages takes too long to match', async () => {
+  it.runIf(THOROUGH)('is disconnected if a burst of messages takes too long to match', async () => {
     const subscriber = connect();
     await exchange(subscriber, `PSUBSCRIBE *${'a'.repeat(1_000)}b`);
     for (let count = 0; count < 1_000; count++) server.broker.publishLocally('a'.repeat(2_000), '');

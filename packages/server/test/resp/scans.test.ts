@@ -1,3 +1,4 @@
+import { THOROUGH } from '@smalti/config/thorough';
 import { silentLogger } from '@smalti/core';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { RespServer } from '../../src/resp/index.ts';
@@ -99,17 +100,20 @@ describe('the members of a large collection', () => {
     expect([next, items.length, items.filter((item) => item === value).length]).toEqual(['0', 160, 80]);
   });
 
-  it('are all returned, even if a few of them exceed the size of a query result', async () => {
-    const port = await serve();
-    const long = 'x'.repeat(1024 * 1024);
-    apply({ op: 'sadd', key: 's', members: [...members.slice(0, 66).map((name) => name + long), 'short'] });
-    const found: string[] = [];
-    let cursor = '0';
-    do {
-      const { next, items } = await page(port, 'SSCAN', 's', cursor, 'MATCH', 's*');
-      found.push(...items);
-      cursor = next;
-    } while (cursor !== '0');
-    expect(found).toEqual(['short']);
-  });
+  it.runIf(THOROUGH)(
+    'are all returned, even if a few of them exceed the size of a query result',
+    async () => {
+      const port = await serve();
+      const long = 'x'.repeat(1024 * 1024);
+      apply({ op: 'sadd', key: 's', members: [...members.slice(0, 66).map((name) => name + long), 'short'] });
+      const found: string[] = [];
+      let cursor = '0';
+      do {
+        const { next, items } = await page(port, 'SSCAN', 's', cursor, 'MATCH', 's*');
+        found.push(...items);
+        cursor = next;
+      } while (cursor !== '0');
+      expect(found).toEqual(['short']);
+    },
+  );
 });

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '@smalti/config/free-port';
 import { needs } from '@smalti/config/requirements';
+import { THOROUGH } from '@smalti/config/thorough';
 import { silentLogger } from '@smalti/core';
 import { type WsTransportOptions, wsTransport } from '@smalti/transport-ws';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
@@ -70,34 +71,37 @@ describe.for([2, 3])(
   },
 );
 
-it('a script that exceeds a limit has no effect, nor has the transaction around it', async () => {
-  const greedy = evaluate(
-    "redis.call('set', 'a', 1) pcall(function() local s = 'x' while true do s = s .. s end end)",
-  );
-  const large = [...evaluate("for i = 1, 17 do redis.pcall('set', 'a', ARGV[1]) end"), 'x'.repeat(2 ** 20)];
-  const replies = await send([
-    greedy,
-    large,
-    ['MULTI'],
-    ['SET', 'b', '1'],
-    greedy,
-    ['EXEC'],
-    ['DBSIZE'],
-    evaluate('return 2'),
-  ]);
-  expect(replies).toEqual([
-    expect.stringMatching(/^-ERR the script was stopped and has no effect: .* Lua memory/),
-    expect.stringMatching(/^-ERR .* exceed 16777216 bytes.* limits.maxCommandBytes/),
-    '+OK',
-    '+QUEUED',
-    '+QUEUED',
-    expect.stringMatching(/^-EXECABORT .* Lua memory/),
-    ':0',
-    ':2',
-  ]);
-  const script = shaOf(large[1] as string);
-  expect(warn).toHaveBeenCalledWith(expect.stringContaining(script), { script, limit: 'size' });
-});
+it.runIf(THOROUGH)(
+  'a script that exceeds a limit has no effect, nor has the transaction around it',
+  async () => {
+    const greedy = evaluate(
+      "redis.call('set', 'a', 1) pcall(function() local s = 'x' while true do s = s .. s end end)",
+    );
+    const large = [...evaluate("for i = 1, 17 do redis.pcall('set', 'a', ARGV[1]) end"), 'x'.repeat(2 ** 20)];
+    const replies = await send([
+      greedy,
+      large,
+      ['MULTI'],
+      ['SET', 'b', '1'],
+      greedy,
+      ['EXEC'],
+      ['DBSIZE'],
+      evaluate('return 2'),
+    ]);
+    expect(replies).toEqual([
+      expect.stringMatching(/^-ERR the script was stopped and has no effect: .* Lua memory/),
+      expect.stringMatching(/^-ERR .* exceed 16777216 bytes.* limits.maxCommandBytes/),
+      '+OK',
+      '+QUEUED',
+      '+QUEUED',
+      expect.stringMatching(/^-EXECABORT .* Lua memory/),
+      ':0',
+      ':2',
+    ]);
+    const script = shaOf(large[1] as string);
+    expect(warn).toHaveBeenCalledWith(expect.stringContaining(script), { script, limit: 'size' });
+  },
+);
 
 it('a script and a transaction may be larger than one entry', async () => {
   const value = 'x'.repeat(2 ** 20);

@@ -1,3 +1,4 @@
+import { THOROUGH } from '@smalti/config/thorough';
 import type { KvCommand } from '@smalti/node-cluster';
 import { SimRandom } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
@@ -70,21 +71,25 @@ describe('a reader that installs a checkpoint', () => {
     await expectWhole(cluster, [late], 200);
   });
 
-  it('with values of several MiB, which are larger than any part', async () => {
-    const random = new SimRandom('large values');
-    const large = Array.from({ length: 2 }, (_, i): [string, string] => [
-      `large ${i}`,
-      Buffer.from(random.bytes(3 * MIB + i)).toString('latin1'),
-    ]);
-    const cluster = await frozen(singles([...large, ...items(100)]));
-    expect(cluster.member('n1').group.checkpoints.list().at(-1)?.bytes).toBeGreaterThan(6 * MIB);
-    const reader = await cluster.reader('r1');
-    await expectWhole(cluster, [reader], 102);
-    for (const [key, value] of large) {
-      const { result } = await cluster.sim.complete(reader.group.query({ op: 'get', key }, 'weak'));
-      expect(result.kind === 'value' && result.value === value, key).toBe(true);
-    }
-  }, 60_000);
+  it.runIf(THOROUGH)(
+    'with values of several MiB, which are larger than any part',
+    async () => {
+      const random = new SimRandom('large values');
+      const large = Array.from({ length: 2 }, (_, i): [string, string] => [
+        `large ${i}`,
+        Buffer.from(random.bytes(3 * MIB + i)).toString('latin1'),
+      ]);
+      const cluster = await frozen(singles([...large, ...items(100)]));
+      expect(cluster.member('n1').group.checkpoints.list().at(-1)?.bytes).toBeGreaterThan(6 * MIB);
+      const reader = await cluster.reader('r1');
+      await expectWhole(cluster, [reader], 102);
+      for (const [key, value] of large) {
+        const { result } = await cluster.sim.complete(reader.group.query({ op: 'get', key }, 'weak'));
+        expect(result.kind === 'value' && result.value === value, key).toBe(true);
+      }
+    },
+    60_000,
+  );
 
   it('loses its disk midway, and starts over', async () => {
     const cluster = await frozen(bulk(items(5_000)), SMALL_ANSWERS, FAR);

@@ -1,3 +1,4 @@
+import { THOROUGH } from '@smalti/config/thorough';
 import { autopilot } from '@smalti/raft';
 import { describe, expect, it } from 'vitest';
 import { Clients } from '../../src/clients.ts';
@@ -32,36 +33,40 @@ class Ledgers extends SimCluster<number, void, number, LedgerMachine> {
 }
 
 describe('read-only nodes', () => {
-  it('join a loaded group ten at a time: no leader is lost, no write waits for them, and all catch up', async () => {
-    const cluster = await Ledgers.voters();
-    const { sim } = cluster;
-    const leader = await cluster.untilLeader();
-    const { term } = leader.group.status();
-    const clients = new Clients(cluster, { clients: 3, pauseMs: 30, reads: 0.2, timeoutMs: 20_000 });
-    const over = clients.start();
-    await sim.runFor(300);
-    const readers: Reader[] = [];
-    for (const id of READERS) readers.push(await cluster.boot(id, READER));
-    await cluster.untilLearners(READERS.length);
+  it.runIf(THOROUGH)(
+    'join a loaded group ten at a time: no leader is lost, no write waits for them, and all catch up',
+    async () => {
+      const cluster = await Ledgers.voters();
+      const { sim } = cluster;
+      const leader = await cluster.untilLeader();
+      const { term } = leader.group.status();
+      const clients = new Clients(cluster, { clients: 3, pauseMs: 30, reads: 0.2, timeoutMs: 20_000 });
+      const over = clients.start();
+      await sim.runFor(300);
+      const readers: Reader[] = [];
+      for (const id of READERS) readers.push(await cluster.boot(id, READER));
+      await cluster.untilLearners(READERS.length);
 
-    // A majority of all replicas is down, but no voter is.
-    for (const { id } of readers.slice(0, 8)) cluster.kill(id);
-    const before = clients.acknowledged.size;
-    await sim.runFor(1_500);
-    expect(clients.acknowledged.size).toBeGreaterThan(before + 30);
-    for (const { id } of readers.slice(0, 8)) await cluster.boot(id, READER);
-    await sim.runFor(500);
-    clients.stop();
-    await sim.complete(over);
-    await cluster.converge();
-    expect(clients.check()).toEqual([]);
-    expect(leader.group.status()).toMatchObject({ term, role: 'leader' });
-    for (const id of READERS) {
-      const { group, machine } = cluster.member(id);
-      expect(group.status().voter).toBe(false);
-      expect(machine.entries).toEqual(leader.machine.entries);
-    }
-  }, 60_000);
+      // A majority of all replicas is down, but no voter is.
+      for (const { id } of readers.slice(0, 8)) cluster.kill(id);
+      const before = clients.acknowledged.size;
+      await sim.runFor(1_500);
+      expect(clients.acknowledged.size).toBeGreaterThan(before + 30);
+      for (const { id } of readers.slice(0, 8)) await cluster.boot(id, READER);
+      await sim.runFor(500);
+      clients.stop();
+      await sim.complete(over);
+      await cluster.converge();
+      expect(clients.check()).toEqual([]);
+      expect(leader.group.status()).toMatchObject({ term, role: 'leader' });
+      for (const id of READERS) {
+        const { group, machine } = cluster.member(id);
+        expect(group.status().voter).toBe(false);
+        expect(machine.entries).toEqual(leader.machine.entries);
+      }
+    },
+    60_000,
+  );
 
   it('are forgotten after a long absence, and can rejoin with an empty disk', async () => {
     const cluster = await Ledgers.voters(autopilot({ forgetAfterMs: 30_000 }));

@@ -1,3 +1,4 @@
+import { THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { Clients } from '../../src/clients.ts';
 import { LedgerMachine } from '../../src/number-machines.ts';
@@ -56,15 +57,18 @@ async function underLoad(of: Ledger, what: (clients: Clients) => Promise<void>):
 }
 
 describe('a rolling restart', () => {
-  it('H25: may change every timeout: the nodes stay one group, and writes continue', async () => {
-    const of = await cluster();
-    const timing = { heartbeatMs: 40, electionMinMs: 400, electionMaxMs: 700, diskStallMs: 900 };
-    const limits = { maxAppendBytes: 4_000, windowBytes: 100_000, maxInflightBytes: 20_000 };
-    await underLoad(of, async (clients) => {
-      await roll(of, clients, { timing, limits });
-      await roll(of, clients, { timing: { ...timing, electionMinMs: 800, electionMaxMs: 1_900 } });
-    });
-  });
+  it.runIf(THOROUGH)(
+    'H25: may change every timeout: the nodes stay one group, and writes continue',
+    async () => {
+      const of = await cluster();
+      const timing = { heartbeatMs: 40, electionMinMs: 400, electionMaxMs: 700, diskStallMs: 900 };
+      const limits = { maxAppendBytes: 4_000, windowBytes: 100_000, maxInflightBytes: 20_000 };
+      await underLoad(of, async (clients) => {
+        await roll(of, clients, { timing, limits });
+        await roll(of, clients, { timing: { ...timing, electionMinMs: 800, electionMaxMs: 1_900 } });
+      });
+    },
+  );
 
   it('H25: may rotate the group key: both keys, then the new one first, then only the new one', async () => {
     const of = await cluster();

@@ -7,7 +7,7 @@ import { SteadyWrites } from '../../processes/steady-writes.ts';
 
 const CHECKPOINT_BYTES = 64 * 1024;
 
-/** The default test run covers this on virtual time, in `checkpoint-rows/steady.test.ts`. */
+/** `checkpoint-rows/steady.thorough.test.ts` covers this on virtual time. */
 it('five nodes whose logs are compacted under steady writes bring an empty joiner up to voter', {
   timeout: 120_000,
 }, async () => {

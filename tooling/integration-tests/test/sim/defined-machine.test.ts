@@ -2,7 +2,7 @@ import { seeds } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { runBank } from '../../src/defined-machine/run.ts';
 
-const SEEDS = seeds([1, 2], 30);
+const SEEDS = seeds([1], 30);
 
 describe('a defined machine under crashes and a rolling upgrade', { timeout: 120_000 }, () => {
   it.each(SEEDS)('returns the results of its model on every replica: seed %i', async (seed) => {

@@ -1,4 +1,4 @@
-import { often } from '@smalti/config/thorough';
+import { often, THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { Clients } from '../../src/clients.ts';
 import { LedgerMachine } from '../../src/number-machines.ts';
@@ -39,19 +39,23 @@ async function failover(seed: number): Promise<{ outage: number; terms: number }
 }
 
 describe('the leader is killed under load', () => {
-  it('writes resume within three times the longest election timeout, and the killed node catches up', async () => {
-    const outages: number[] = [];
-    for (let seed = 1; seed <= SEEDS; seed++) {
-      const { outage, terms } = await failover(seed);
-      // More than one term means a split vote, whose duration has no bound.
-      if (terms === 1) {
-        expect(outage, `seed ${seed}`).toBeLessThan(3 * ELECTION_MAX_MS);
-        outages.push(outage);
+  it.runIf(THOROUGH)(
+    'writes resume within three times the longest election timeout, and the killed node catches up',
+    async () => {
+      const outages: number[] = [];
+      for (let seed = 1; seed <= SEEDS; seed++) {
+        const { outage, terms } = await failover(seed);
+        // More than one term means a split vote, whose duration has no bound.
+        if (terms === 1) {
+          expect(outage, `seed ${seed}`).toBeLessThan(3 * ELECTION_MAX_MS);
+          outages.push(outage);
+        }
       }
-    }
-    expect(outages.length).toBeGreaterThan(0.7 * SEEDS);
-    expect(Math.max(...outages)).toBeGreaterThan(1000);
-  }, 60_000);
+      expect(outages.length).toBeGreaterThan(0.7 * SEEDS);
+      expect(Math.max(...outages)).toBeGreaterThan(1000);
+    },
+    60_000,
+  );
 });
 
 it.each([1, 20, 50, 65, 80])(

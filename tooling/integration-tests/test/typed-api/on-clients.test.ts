@@ -1,6 +1,8 @@
 /* Runs every test of `@smalti/collections` again, with a client and its endpoint between the typed API and the member. */
+
 import { readdirSync } from 'node:fs';
 import { Collections } from '@smalti/collections';
+import { THOROUGH } from '@smalti/config/thorough';
 import { describe } from 'vitest';
 import { clientOn } from '../../src/client/bench-client.ts';
 
@@ -17,8 +19,10 @@ Object.assign(backend, {
   microtaskTurns: MICROTASK_TURNS,
 });
 
-const files = readdirSync(SUITE, { recursive: true, encoding: 'utf8' }).filter((file) =>
-  file.endsWith('.test.ts'),
+/** The leak test takes several times as long on a client. */
+const isSlow = (file: string) => /(leaks|thorough)\.test\.ts$/.test(file);
+const files = readdirSync(SUITE, { recursive: true, encoding: 'utf8' }).filter(
+  (file) => file.endsWith('.test.ts') && (THOROUGH || !isSlow(file)),
 );
 
 describe.each(files.sort())('on a client: %s', async (file) => {

@@ -1,3 +1,4 @@
+import { THOROUGH } from '@smalti/config/thorough';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type KvCommand, KvMachine, type KvResult, kvCommands } from '../../../src/index.ts';
@@ -116,7 +117,7 @@ describe('random sampling', () => {
     for (const count of counts.values()) expect(Math.abs(count - 1_000)).toBeLessThan(120);
   });
 
-  it('returns all members, or samples with replacement', () => {
+  it.runIf(THOROUGH)('returns all members, or samples with replacement', () => {
     const machine = new KvMachine();
     const members = Array.from({ length: 50 }, (_, at) => String(at + 10));
     machine.apply({ op: 'sadd', key: 'a', members }, { time: 0 });

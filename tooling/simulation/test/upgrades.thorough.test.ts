@@ -1,4 +1,3 @@
-import { oneIn, THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { timelineOf } from '../src/run/failure.ts';
 import { draw, type PlannedFault } from '../src/run/plan.ts';
@@ -24,7 +23,7 @@ function upgraded(seed: number, atOnce = false): Promise<Outcome> {
 describe('nodes that are upgraded one by one', () => {
   let raised = 0;
   // In seed 8 the only voter loses the end of its log, so that a learner has more entries than the voter.
-  const seeds = oneIn(5, [8, 1, 2, 3, 4, 5, 6, 7, 9]);
+  const seeds = [8, 1, 2, 3, 4, 5, 6, 7, 9];
   for (const seed of seeds) {
     it(`violate nothing (seed ${seed})`, async () => {
       const outcome = await upgraded(seed);
@@ -39,7 +38,7 @@ describe('nodes that are upgraded one by one', () => {
     expect(raised).toBeGreaterThan(seeds.length / 4);
   });
 
-  it.runIf(THOROUGH)('are detected if they enable new behaviour too early', async () => {
+  it('are detected if they enable new behaviour too early', async () => {
     const expected = 'checkpoints at one index are equal';
     const found: string[] = [];
     for (let seed = 1; seed <= 16 && !found.includes(expected); seed++) {

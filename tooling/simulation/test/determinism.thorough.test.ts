@@ -1,6 +1,5 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
-import { often, THOROUGH } from '@smalti/config/thorough';
 import { expect, it } from 'vitest';
 import { draw } from '../src/run/plan.ts';
 import { runPlan } from '../src/run/run-plan.ts';
@@ -8,7 +7,7 @@ import { runPlan } from '../src/run/run-plan.ts';
 const NODE_22 = join(import.meta.dirname, '../../node-22/node_modules/.bin/node');
 
 it('a seed gives the same run twice, to the last event, and another seed gives a different run', async () => {
-  const run = (seed: number) => runPlan(draw(seed, { lengthMs: often(6_000, 12_000) }));
+  const run = (seed: number) => runPlan(draw(seed, { lengthMs: 12_000 }));
   const [first, other, again] = [await run(3), await run(14), await run(3)];
   expect(again.digest).toBe(first.digest);
   expect(again.counts).toEqual(first.counts);
@@ -16,7 +15,7 @@ it('a seed gives the same run twice, to the last event, and another seed gives a
   expect(other.digest).not.toBe(first.digest);
 });
 
-it.runIf(THOROUGH)('gives the same run on Node.js 22 and on 24', () => {
+it('gives the same run on Node.js 22 and on 24', () => {
   const script = join(import.meta.dirname, '../src/try-seed.ts');
   const on = (node: string): { digest: string; violation: unknown; node: string } =>
     JSON.parse(execFileSync(node, ['--no-warnings', script, '8', '6000'], { encoding: 'utf8' }));

@@ -1,4 +1,3 @@
-import { often, oneIn } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { timelineOf } from '../src/run/failure.ts';
 import { draw } from '../src/run/plan.ts';
@@ -24,14 +23,14 @@ function reported(outcome: Outcome): string {
 describe('poison commands', () => {
   const counts = { skipped: 0, refused: 0, failures: 0 };
 
-  it.each(oneIn(3, SEEDS))('H47: are skipped, and nothing is violated (seed %i)', async (seed) => {
+  it.each(SEEDS)('H47: are skipped, and nothing is violated (seed %i)', async (seed) => {
     const outcome = await poisoned(seed, { nodes: ALL, mends: false });
     expect(reported(outcome)).toBe('');
     counts.skipped += outcome.counts.skipped;
     counts.refused += outcome.counts.unskipped;
   });
 
-  it.each(oneIn(3, SEEDS))(
+  it.each(SEEDS)(
     'are skipped or applied while nodes are upgraded to code that can apply them (seed %i)',
     async (seed) => {
       const outcome = await poisoned(seed, { nodes: ALL, mends: true });
@@ -41,12 +40,12 @@ describe('poison commands', () => {
   );
 
   it('occurred in these runs', () => {
-    expect(counts.skipped).toBeGreaterThan(often(0, 2));
-    expect(counts.refused).toBeGreaterThan(often(0, 4));
-    expect(counts.failures).toBeGreaterThan(often(0, 8));
+    expect(counts.skipped).toBeGreaterThan(2);
+    expect(counts.refused).toBeGreaterThan(4);
+    expect(counts.failures).toBeGreaterThan(8);
   });
 
-  it.each(oneIn(3, [1, 2, 3]))('are never skipped if only one machine fails (seed %i)', async (seed) => {
+  it.each([1, 2, 3])('are never skipped if only one machine fails (seed %i)', async (seed) => {
     const outcome = await poisoned(seed, { nodes: ['n2'], mends: seed === 2 });
     expect(reported(outcome)).toBe('');
     expect(outcome.counts.skipped).toBe(0);

@@ -2,7 +2,6 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePorts } from '@smalti/config/free-port';
-import { oneIn } from '@smalti/config/thorough';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { runToEnd } from '../../processes/program.ts';
 
@@ -43,29 +42,27 @@ async function run(command: string, flags: Readonly<Record<string, string>>) {
 
 describe('a process with an invalid flag names it, exits, and creates nothing', () => {
   // A sample is enough here, because the flag parser's own tests check every error message.
-  it.each(
-    oneIn(3, [
-      ['id', 'a b', 2],
-      ['listen', 'nowhere', 2],
-      ['listen', '127.0.0.1:70000', 2],
-      ['listen', ELSEWHERE, 1],
-      ['peers', 'n1', 2],
-      ['peers', 'n2=127.0.0.1:9001', 2],
-      ['resp', '127.0.0.1', 2],
-      ['resp', ELSEWHERE, 1],
-      ['http', '127.0.0.1:http', 2],
-      ['data', '/proc/nowhere', 1],
-      ['data', '', 2],
-      ['http', ELSEWHERE, 1],
-      ['key-file', '/nowhere/group.key', 2],
-      ['network', 'a network', 2],
-      ['log-level', 'loud', 2],
-      ['config', '/nowhere/config.json', 2],
-      ['config', 'wrong.json', 2],
-      ['bootstrap', 'yes', 2],
-      ['nonsense', 'x', 2],
-    ] as const),
-  )('smalti node --%s=%s', async (name, given, exit) => {
+  it.each([
+    ['id', 'a b', 2],
+    ['listen', 'nowhere', 2],
+    ['listen', '127.0.0.1:70000', 2],
+    ['listen', ELSEWHERE, 1],
+    ['peers', 'n1', 2],
+    ['peers', 'n2=127.0.0.1:9001', 2],
+    ['resp', '127.0.0.1', 2],
+    ['resp', ELSEWHERE, 1],
+    ['http', '127.0.0.1:http', 2],
+    ['data', '/proc/nowhere', 1],
+    ['data', '', 2],
+    ['http', ELSEWHERE, 1],
+    ['key-file', '/nowhere/group.key', 2],
+    ['network', 'a network', 2],
+    ['log-level', 'loud', 2],
+    ['config', '/nowhere/config.json', 2],
+    ['config', 'wrong.json', 2],
+    ['bootstrap', 'yes', 2],
+    ['nonsense', 'x', 2],
+  ] as const)('smalti node --%s=%s', async (name, given, exit) => {
     const value = given === 'wrong.json' ? join(directory, given) : given;
     const peers = name === 'listen' ? { peers: `n1=${given}` } : {};
     const { code, said } = await run('node', { ...right, ...peers, [name]: value });
@@ -77,18 +74,16 @@ describe('a process with an invalid flag names it, exits, and creates nothing', 
     expect(readdirSync(directory)).not.toContain('data');
   });
 
-  it.each(
-    oneIn(3, [
-      ['nodes', '0'],
-      ['nodes', 'three'],
-      ['base-port', '65000'],
-      ['base-port', 'x'],
-      ['data', ''],
-      ['log-level', 'loud'],
-      ['fresh', 'yes'],
-      ['config', 'x'],
-    ] as const),
-  )('smalti start --%s=%s', async (name, value) => {
+  it.each([
+    ['nodes', '0'],
+    ['nodes', 'three'],
+    ['base-port', '65000'],
+    ['base-port', 'x'],
+    ['data', ''],
+    ['log-level', 'loud'],
+    ['fresh', 'yes'],
+    ['config', 'x'],
+  ] as const)('smalti start --%s=%s', async (name, value) => {
     const { code, said } = await run('start', { data: join(directory, 'data'), [name]: value });
     expect(said.trimEnd().split('\n')).toEqual([expect.stringMatching(/^smalti: BAD_OPTION /)]);
     expect(said).toContain(`--${name}`);
