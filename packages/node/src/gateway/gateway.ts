@@ -117,7 +117,7 @@ export class Gateway<Command = KvCommand> {
       demands = this.rules.demandsOf(command);
     } catch {
       // The codec cannot encode this command either, so the group rejects it with `ENCODING`.
-      return { refused: null, command, bytes: 0, kind: 'fixed' };
+      return this.#hold(command, 0, 'fixed', undefined);
     }
     if (version > this.#version && version > this.version)
       return { refused: 'version', op: this.rules.nameOf(command), version };
@@ -209,6 +209,16 @@ export class Gateway<Command = KvCommand> {
   /** True if limited callers may not grow the state. */
   get isShortOfMemory(): boolean {
     return this.#freeBytes(true) === 0;
+  }
+
+  /** The commands in flight, their memory, and their draws on the reserve. All are 0 once every admitted command has been released. */
+  get reserved(): { readonly commands: number; readonly bytes: number; readonly drawnBytes: number } {
+    const { fixed, allowance, answer } = this.#inFlight;
+    return {
+      commands: fixed + allowance + answer,
+      bytes: this.#reservedBytes,
+      drawnBytes: this.#reserve.drawnBytes,
+    };
   }
 
   /** Ends the reservation of a command that has settled, or that was not sent after all. */

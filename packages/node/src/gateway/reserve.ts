@@ -63,6 +63,11 @@ export class Reserve {
     this.#memory = memory;
   }
 
+  /** The bytes that the commands in flight may take. */
+  get drawnBytes(): number {
+    return this.#inFlight.operation + this.#inFlight.transaction;
+  }
+
   /** Returns the bytes that a command of this kind may add. They are negative if its share is overdrawn. */
   leftFor(kind: Kind, { isLimited, freeBytes }: Caller): number {
     const memory = this.#memory();

@@ -45,6 +45,16 @@ describe('the free memory', () => {
     expect(gateway.admit(write(8.5 * MIB)).refused).toBeNull();
   });
 
+  it('has no reservation once all commands are released, including one that cannot be encoded', () => {
+    const gateway = gatewayWith(8 * MIB);
+    const commands = [write(MIB), COPY, TAKE, { op: 'unknown' } as unknown as KvCommand];
+    const admitted = commands.map((command) => gateway.admit(command) as Admitted);
+    expect(gateway.reserved.commands).toBe(4);
+    expect(gateway.reserved.bytes).toBeGreaterThan(MIB);
+    for (const each of admitted) gateway.release(each);
+    expect(gateway.reserved).toEqual({ commands: 0, bytes: 0, drawnBytes: 0 });
+  });
+
   it('goes for three quarters to a command whose growth depends on the state, and other writes get the rest', () => {
     const gateway = gatewayWith(8 * MIB);
     const copy = gateway.admit(COPY) as Admitted;
