@@ -6,13 +6,24 @@ import { chooseSeeds, missingFeatures } from '../src/product/coverage.ts';
 import { FAULTS, WORKLOADS } from '../src/product/plan.ts';
 
 const MAIN = join(import.meta.dirname, '../src/main.ts');
-/** The first test prints the seeds to use when the plans have changed. */
-const DEFAULT_SEEDS = [
-  7562, 15172, 54069, 38349, 16602, 35330, 14630, 71420, 43743, 5320, 74644, 14506, 27863, 315428,
+/** These seeds find bugs that few others do, so the search never replaces them. `sim:bugs --apply` shows whether they still find them. */
+const PINNED_SEEDS = [
+  5320, // watch-resumes-in-dropped-entry
+  74644, // votes-drift
+  43743, // holders-have-no-share
 ];
+/**
+ * The first test prints the seeds to use when the plans have changed. It keeps those that still add a feature. That includes the seeds beyond
+ * its search, which were picked for their measured processor time.
+ */
+const CHOSEN_SEEDS = [35330, 38349, 71420, 27863, 278724, 214992, 315428, 15172, 54069, 14630, 13693, 69291];
+const DEFAULT_SEEDS = [...PINNED_SEEDS, ...CHOSEN_SEEDS];
 const PROCESSES = 2;
-/** What the faults must bring about in a thorough run. */
-const FAULT_SITUATIONS = ['close that drains', 'close that times out', 'burst longer than a second'];
+/** What the faults must bring about in every run, and in a thorough one. */
+const FAULT_SITUATIONS = ['close that drains', 'lock held at a close'];
+const RARE_FAULT_SITUATIONS = ['close that times out', 'burst longer than a second'];
+/** The liveness checks apply only while a cluster is calm, so they would pass if it hardly ever was. */
+const MIN_CALM_CALLS = 1_000;
 
 /** The simulation replaces the global timers, so it runs in a process of its own. */
 function sim(...args: string[]): Promise<{ code: unknown; output: string }> {
@@ -34,8 +45,8 @@ function sim(...args: string[]): Promise<{ code: unknown; output: string }> {
 describe('the simulation of the whole product', { timeout: often(600_000, 3_600_000) }, () => {
   it('has default seeds that draw every workload, fault and kind of cluster', () => {
     const missing = missingFeatures(DEFAULT_SEEDS);
-    const advice = missing.length === 0 ? '' : `set DEFAULT_SEEDS to [${chooseSeeds().join(', ')}]`;
-    expect(missing, advice).toEqual([]);
+    const chosen = missing.length === 0 ? CHOSEN_SEEDS : chooseSeeds(PINNED_SEEDS, CHOSEN_SEEDS);
+    expect(missing, `set CHOSEN_SEEDS to [${chosen.join(', ')}]`).toEqual([]);
   });
 
   it('finds that every promise holds, while every fault is injected and every workload runs', async () => {
@@ -46,16 +57,19 @@ describe('the simulation of the whole product', { timeout: often(600_000, 3_600_
     const results = await Promise.all(shares.map((share) => sim('--seed', share.join())));
     for (const { code, output } of results) expect(code, output).toBe(0);
 
-    const lines = results.flatMap(({ output }) => [...output.matchAll(/^ *[1-9]\d* {2}(.+)$/gm)]);
-    const counted = new Set(lines.map(([, name]) => name));
+    const lines = results.flatMap(({ output }) => [...output.matchAll(/^ *(\d+) {2}(.+)$/gm)]);
+    const countOf = (name: string) =>
+      lines.reduce((sum, [, count, counted]) => sum + (counted === name ? Number(count) : 0), 0);
     const expected = [
       ...[...FAULTS.keys(), 'restore'].map((name) => `fault ${name}`),
       ...[...WORKLOADS.values()].flatMap(({ situations }) =>
         situations.slice(0, often(1, situations.length)),
       ),
-      ...(THOROUGH ? FAULT_SITUATIONS : []),
+      ...FAULT_SITUATIONS,
+      ...(THOROUGH ? RARE_FAULT_SITUATIONS : []),
     ];
-    expect(expected.filter((name) => !counted.has(name))).toEqual([]);
+    expect(expected.filter((name) => countOf(name) === 0)).toEqual([]);
+    expect(countOf('call that succeeds while calm')).toBeGreaterThan(MIN_CALM_CALLS);
   });
 
   it.runIf(THOROUGH).each(DEFAULT_SEEDS)('replays seed %i exactly, with a timeline', async (seed) => {

@@ -5,9 +5,10 @@ import { timelineOf } from '../src/run/failure.ts';
 import { draw, type Plan } from '../src/run/plan.ts';
 import { type Outcome, runPlan } from '../src/run/run-plan.ts';
 import { Totals } from '../src/run/totals.ts';
+import { coverFeatures } from '../src/seed-cover.ts';
 import { WORKLOADS } from '../src/workloads/catalogue.ts';
 
-/** Together these seeds draw every fault, every workload and every kind of cluster. */
+/** Together these seeds draw every fault, every workload and every kind of cluster. The first test prints the seeds to use when the plans have changed. */
 const DEFAULT_SEEDS = [4, 38, 68, 123, 179, 621, 943];
 const SEEDS = seeds(DEFAULT_SEEDS, 100);
 /** Short runs cover more situations per second. A plan with a slow leader needs more than 15 seconds. */
@@ -40,10 +41,9 @@ function featuresOf(seed: number): string[] {
 }
 
 it('the default seeds draw every fault, workload and kind of cluster', () => {
-  const candidates = Array.from({ length: CANDIDATE_SEEDS }, (_, i) => ({
-    seed: i + 1,
-    features: featuresOf(i + 1),
-  }));
+  // All default runs are equally long.
+  const candidateOf = (seed: number) => ({ seed, cost: 1, features: featuresOf(seed) });
+  const candidates = Array.from({ length: CANDIDATE_SEEDS }, (_, i) => candidateOf(i + 1));
   const all = new Set([
     ...candidates.flatMap(({ features }) => features),
     ...[...FAULTS, ...LONG_FAULTS, ...STAGED].map(({ name }) => `the fault ${name}`),
@@ -51,7 +51,11 @@ it('the default seeds draw every fault, workload and kind of cluster', () => {
   ]);
   const drawn = new Set(DEFAULT_SEEDS.flatMap(featuresOf));
   const missing = [...all].filter((feature) => !drawn.has(feature));
-  expect(missing).toEqual([]);
+  const chosen =
+    missing.length === 0
+      ? DEFAULT_SEEDS
+      : coverFeatures([...all], candidates, DEFAULT_SEEDS.map(candidateOf));
+  expect(missing, `set DEFAULT_SEEDS to [${chosen.join(', ')}]`).toEqual([]);
 });
 
 function reported(outcome: Outcome): string {

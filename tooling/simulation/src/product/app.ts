@@ -132,6 +132,13 @@ export class App {
         world.fail('calls-succeed', `a call of ${this.id} has failed without a fault: ${describe(error)}`);
       throw error;
     };
+    // The thousands of calls of one burst would hide that the workloads make few calls in a calm cluster.
+    const count = (): void => {
+      if (calm.isSince(calledAt) && this.backlogUntil < calledAt)
+        world.count('call that succeeds while calm');
+    };
+    // A branch of its own does not delay the caller.
+    call.then(count, () => {});
     return this.attempt(call.catch(check));
   }
 

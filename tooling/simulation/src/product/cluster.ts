@@ -14,7 +14,7 @@ import { type Entry, ObservedMachine } from './observed-machine.ts';
 import type { RunningWorkload, Shape, Workload } from './plan.ts';
 import { redisProtocols } from './redis.ts';
 import { trackReservations } from './rest.ts';
-import type { World } from './world.ts';
+import { FOREVER_MS, type World } from './world.ts';
 
 const TUNINGS: Record<Shape['tuning'], TestNodeConfig['options']> = {
   default: {},
@@ -32,8 +32,6 @@ const TUNINGS: Record<Shape['tuning'], TestNodeConfig['options']> = {
 export const ARCHIVE_EVERY_MS = 10_000;
 /** A member may wait a minute for its turn to leave, after its work has drained. */
 const MAX_CLOSE_MS = 90_000;
-/** A process of a crashed node sends no more requests to the archive. */
-const FOREVER_MS = 1e12;
 const POLL_MS = 50;
 /** A heap that holds nothing but the state, and never sets the limit. */
 const HEAP = {
@@ -202,6 +200,7 @@ export class Cluster {
     host.config = { ...host.config, settings };
     await host.start();
     host.host.onCrash(() => {
+      // The process of a crashed node sends no more requests to the archive.
       connection.pausedUntil = FOREVER_MS;
     });
     this.#track(host);
@@ -318,7 +317,7 @@ export class Cluster {
     const member = memberOf(node) as Member;
     const { group, machine } = member;
     this.machines.set(node.id, machine as ObservedMachine);
-    trackReservations(member);
+    trackReservations(this.world, member);
     const openSession = group.openSession?.bind(group);
     if (openSession === undefined) return;
     group.openSession = async (options) => {

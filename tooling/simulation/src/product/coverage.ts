@@ -1,21 +1,41 @@
 /** Chooses the seeds of the default test run: cheap ones that together have every workload, fault and kind of cluster. */
+import { type Candidate, coverFeatures } from '../seed-cover.ts';
 import { canBeCalm } from './calm.ts';
-import { drawPlan, FAULTS, type Plan, WORKLOADS } from './plan.ts';
+import { drawPlan, FAULTS, type Plan, type Shape, WORKLOADS } from './plan.ts';
 
 type Feature = readonly [name: string, isIn: (plan: Plan) => boolean];
 
 const SEARCHED_SEEDS = 100_000;
-/** The search is repeated with different emphasis on cost, because no single greedy choice is the cheapest. */
-const COST_EXPONENTS = [0.5, 0.75, 1, 1.25, 1.5];
 
 /** Each workload must meet the fault that most of its checks need, in a cluster in which the liveness checks apply. */
 const PAIRS = [
   ['locks', 'close'],
   ['jobs', 'hasty-close'],
   ['registers', 'lost-replies'],
+  ['registers', 'lagging-nodes'],
   ['watches', 'compaction'],
   ['imports', 'crash'],
 ] as const;
+
+/** The values that each field of a shape must take. The type demands a row for a new field. */
+const SHAPE_VALUES: { readonly [Key in keyof Shape]-?: readonly Shape[Key][] } = {
+  durable: [0, 1, 3, 5],
+  isEmbedded: [true, false],
+  machineVersion: [3, 4, null],
+  tuning: ['default', 'small', 'quick'],
+  credential: ['password', 'ticket'],
+  hasArchive: [true],
+  hasBalancer: [true],
+  hasGreedyHolder: [true],
+  hasMemoryLimit: [true],
+  hasQueueControls: [true],
+  // Other features demand ephemeral members and clients, in any number.
+  ephemeral: [],
+  clients: [],
+  // These two change only the timing of a run.
+  maxDelayMs: [],
+  hasStalls: [],
+};
 
 /** A workload counts only in a cluster with several voters, although a sole voter would be cheaper. */
 const FEATURES: readonly Feature[] = [
@@ -33,14 +53,25 @@ const FEATURES: readonly Feature[] = [
         workloads.includes(workload) && faults.includes(fault) && canBeCalm(shape) && shape.durable >= 3,
     ],
   ),
-  ...shapesWith('durable', [0, 1, 3, 5]),
-  ...shapesWith('isEmbedded', [true, false]),
-  ...shapesWith('machineVersion', [3, 4, null]),
-  ...shapesWith('tuning', ['default', 'small', 'quick']),
-  ...shapesWith('credential', ['password', 'ticket']),
-  ...(['hasArchive', 'hasBalancer', 'hasGreedyHolder', 'hasMemoryLimit'] as const).flatMap((key) =>
-    shapesWith(key, [true]),
+  ...Object.entries(SHAPE_VALUES).flatMap(([key, values]) =>
+    values.map(
+      (value): Feature => [
+        `a cluster with ${key} = ${value}`,
+        ({ shape }) => shape[key as keyof Shape] === value,
+      ],
+    ),
   ),
+  ...['job-features', 'topics'].map(
+    (name): Feature => [
+      `${name} on clients`,
+      ({ workloads, shape }) => workloads.includes(name) && shape.clients > 0,
+    ],
+  ),
+  [
+    'locks with pause on clients',
+    ({ workloads, faults, shape }) =>
+      workloads.includes('locks') && faults.includes('pause') && shape.clients > 0,
+  ],
   [
     'a deploy beside ephemeral members that stay',
     ({ shape, faults }) =>
@@ -56,15 +87,8 @@ const FEATURES: readonly Feature[] = [
   ],
   ['overlapping faults', ({ lanes }) => lanes > 1],
   ['liveness mode', ({ isLiveness }) => isLiveness],
-  ['a restore', ({ restores }) => restores],
+  ['a restore of several voters', ({ restores, shape }) => restores && shape.durable >= 3],
 ];
-
-function shapesWith<Key extends keyof Plan['shape']>(
-  key: Key,
-  values: readonly Plan['shape'][Key][],
-): Feature[] {
-  return values.map((value) => [`a cluster with ${key} = ${value}`, ({ shape }) => shape[key] === value]);
-}
 
 /** Returns the names of the features that none of the seeds draws. */
 export function missingFeatures(seeds: readonly number[]): string[] {
@@ -81,26 +105,17 @@ function costOf({ shape, workloads, faults, restores }: Plan): number {
   return (run + (shape.hasGreedyHolder ? 100 * nodes : 0)) * (restores ? 2 : 1);
 }
 
-/** Returns seeds that together draw every feature, by a greedy search for the most new features per cost. */
-export function chooseSeeds(): number[] {
-  const candidates = Array.from({ length: SEARCHED_SEEDS }, (_, i) => {
-    const plan = drawPlan(i + 1);
-    return { seed: plan.seed, cost: costOf(plan), features: FEATURES.filter(([, isIn]) => isIn(plan)) };
-  });
-  const covers = COST_EXPONENTS.map((exponent) => {
-    const [missing, cover] = [new Set(FEATURES), { seeds: [] as number[], cost: 0 }];
-    while (missing.size > 0) {
-      const gains = candidates.map(
-        ({ cost, features }) => features.filter((each) => missing.has(each)).length / cost ** exponent,
-      );
-      const best = candidates[gains.indexOf(gains.reduce((a, b) => Math.max(a, b)))];
-      if (!best?.features.some((each) => missing.has(each)))
-        throw new Error(`no seed draws ${[...missing][0]?.[0]}`);
-      for (const each of best.features) missing.delete(each);
-      cover.seeds.push(best.seed);
-      cover.cost += best.cost;
-    }
-    return cover;
-  });
-  return covers.reduce((a, b) => (b.cost < a.cost ? b : a)).seeds;
+function candidateOf(seed: number): Candidate {
+  const plan = drawPlan(seed);
+  return {
+    seed,
+    cost: costOf(plan),
+    features: FEATURES.flatMap(([name, isIn]) => (isIn(plan) ? [name] : [])),
+  };
+}
+
+/** Returns seeds that draw every feature that the `pinned` ones lack. It keeps those of `current` that still add a feature. */
+export function chooseSeeds(pinned: readonly number[], current: readonly number[]): number[] {
+  const candidates = Array.from({ length: SEARCHED_SEEDS }, (_, i) => candidateOf(i + 1));
+  return coverFeatures(missingFeatures(pinned), candidates, current.map(candidateOf));
 }

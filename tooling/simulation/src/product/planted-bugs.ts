@@ -11,6 +11,7 @@ const LEASES = 'packages/keyspace/src/types/locks/leases.ts';
 const WAITERS = 'packages/keyspace/src/types/locks/waiters.ts';
 const CHANGES = 'packages/keyspace/src/storage/changes/changes.ts';
 const TYPED_CALLS = 'packages/node/src/gateway/typed-calls.ts';
+const GATEWAY = 'packages/node/src/gateway/gateway.ts';
 const CALLS = 'packages/client/src/calls.ts';
 const LINK = 'packages/client/src/link.ts';
 const SUBSCRIPTIONS = 'packages/client/src/subscriptions.ts';
@@ -72,7 +73,7 @@ export const BUGS: readonly Bug[] = [
         symptom: /the log has \d holders/,
       },
       'close-releases-at-once': {
-        what: 'Close() releases locks while their work drains',
+        what: 'A call of close() releases locks while their work drains',
         marks: { 'stops-at-close': '() => void this.release()' },
       },
       'close-stops-renewals': {
@@ -184,7 +185,7 @@ export const BUGS: readonly Bug[] = [
     /was charged/,
     {
       'close-aborts-jobs': {
-        what: 'Job.signal aborts when close() begins',
+        what: 'The signal of a job aborts when close() begins',
         marks: { 'aborts-job': 'shutdown.closing' },
         symptom: /signal of job \d+ aborted/,
       },
@@ -267,7 +268,7 @@ export const BUGS: readonly Bug[] = [
       symptom: /the next change in the log|older state/,
     },
     'return-hangs': {
-      what: 'Return() waits for the next change',
+      what: 'The return() of a watch waits for the next change',
       file: ITERATOR,
       find: '    this.close();\n    await this.#cleanup;',
       replace: '    await this.#source?.return?.(undefined);\n    this.close();',
@@ -493,7 +494,7 @@ export const BUGS: readonly Bug[] = [
       symptom: /^last-value-runs:/,
     },
     'refreshes-overlap': {
-      what: 'a job runs beside the started one',
+      what: 'A job runs beside the started one',
       marks: { 'waits-for-started': 'false' },
       symptom: /^refreshes-never-overlap:/,
     },
@@ -672,6 +673,50 @@ export const BUGS: readonly Bug[] = [
       find: '    if (verdict?.refused === null) gateway.release(verdict);\n',
       replace: '',
       symptom: /^nothing-is-left:.* memory reservation/,
+    },
+    'expired-call-releases-twice': {
+      what: 'A write that times out in the queue of waiting calls releases its memory twice',
+      file: 'packages/node/src/gateway/call-queue.ts',
+      find: 'gateway.release(verdict);',
+      replace: 'for (const each of [verdict, verdict]) gateway.release(each);',
+      symptom: /^nothing-is-left:.* released twice/,
+    },
+  }),
+  ...foundBy(forced(['topics', 'job-limits'], []), /^nothing-is-left:/, {
+    'release-keeps-bytes': {
+      what: 'The gateway does not subtract the memory of a command that has settled',
+      file: GATEWAY,
+      find: '    this.#reservedBytes -= bytes;\n',
+      replace: '',
+      symptom: /^nothing-is-left:.* \d+ bytes in the gateway/,
+    },
+    'release-keeps-command': {
+      what: 'The gateway counts a command that has settled as in flight',
+      file: GATEWAY,
+      find: '    this.#inFlight[kind] -= 1;\n',
+      replace: '',
+      symptom: /^nothing-is-left:.* \d+ commands in the gateway/,
+    },
+    'release-keeps-draw': {
+      what: 'A command that has settled keeps its draw on the reserve',
+      file: GATEWAY,
+      find: '    if (draw !== undefined) this.#reserve.release(draw);\n',
+      replace: '',
+      symptom: /^nothing-is-left:.* \d+ drawnBytes in the gateway/,
+    },
+    'stopped-worker-counts': {
+      what: 'A node counts a worker that has stopped',
+      file: 'packages/node/src/service/worker-counts.ts',
+      find: 'if (--queue.observations === 0) this.#queues.delete(digest);',
+      replace: '',
+      symptom: /^nothing-is-left:.* a worker of/,
+    },
+    'topic-ignores-signal': {
+      what: 'A subscription to a topic ends only when its process closes',
+      file: 'packages/collections/src/typed/topic.ts',
+      find: 'endWith(subscription, this.#client, call.signal);',
+      replace: 'endWith(subscription, this.#client, undefined);',
+      symptom: /^nothing-is-left:.* a subscription to a topic/,
     },
   }),
   ...foundBy(forced(['locks', 'watches'], []), /^nothing-is-left:/, {

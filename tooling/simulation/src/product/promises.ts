@@ -5,7 +5,7 @@ export const PROMISES = {
   'calls-keep-order':
     'The calls of a process take effect in call order, and its weak reads and mirrors never go back in time.',
   'calls-succeed':
-    'Without a fault, no call fails, even beside bursts, contention and members that close gracefully.',
+    'Without a fault, no call fails, even beside bursts, up to three processes that contend for a key, and graceful restarts.',
   serializable: 'A transaction sees one state, and applies all of its writes or none.',
   'one-lock-holder':
     'A lock is not granted while as many holders as it has permits still pass `held.check()`.',
@@ -15,6 +15,7 @@ export const PROMISES = {
   'leases-are-kept': 'Without a fault, no lock and no job loses its lease.',
   'locks-are-fair': 'Waiters get a lock in order of arrival, and a dead waiter delays them only briefly.',
   'jobs-run': 'An acknowledged job runs until it completes, and a refused one never runs.',
+  'one-job-holder': 'A job does not start while another handler of it still holds its lease.',
   'jobs-complete-once': 'The writes of a transaction with `tx.done(job)` are applied at most once.',
   'jobs-die-for-cause':
     "Only a handler's own errors count as failures, and only a job that fails or kills its worker every time dies.",

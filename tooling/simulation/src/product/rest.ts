@@ -6,20 +6,24 @@ import type { TestNode } from 'smalti/internal';
 import type { App } from './app.ts';
 import type { Cluster } from './cluster.ts';
 import type { ObservedMachine } from './observed-machine.ts';
+import type { World } from './world.ts';
 
 /** Every handler and every work under a lock ends within this time, unless it waits for its signal. */
 const DRAIN_MS = 10_000;
-/** A process waits for its releases before its `close()` resolves, so this is much shorter than any lease. */
+/** A process waits for its releases before its `close()` resolves, so this is only half of the shortest lease. */
 const RELEASE_MS = 500;
 /** A client's cancellation, or an upload to the archive, ends within this time. */
 const CLEANUP_MS = 10_000;
-/** What a dead process has held expires within this time. */
+/** What a dead process or a sync session has held expires within this time. */
 const EXPIRY_MS = 150_000;
+
+const TOPIC_SUBSCRIPTION = 'a subscription to a topic';
+const CHECKPOINT_LEASE = 'a checkpoint lease';
 
 const reservations = new WeakMap<Member, Set<Admitted>>();
 
-/** Records the commands that a node's gateway has admitted and not released. */
-export function trackReservations(member: Member): void {
+/** Records the commands that a node's gateway has admitted and not released, and fails the run at a second release. */
+export function trackReservations(world: World, member: Member): void {
   const [gateway, open] = [gatewayOf(member), new Set<Admitted>()];
   const [admit, release] = [gateway.admit.bind(gateway), gateway.release.bind(gateway)];
   reservations.set(member, open);
@@ -29,7 +33,8 @@ export function trackReservations(member: Member): void {
     return verdict;
   };
   gateway.release = (admitted) => {
-    open.delete(admitted);
+    if (!open.delete(admitted))
+      world.fail('nothing-is-left', `the memory reservation of ${admitted.command.op} was released twice`);
     release(admitted);
   };
 }
@@ -61,24 +66,31 @@ function holdingsOf({ id, process, endpoint, host }: TestNode): string[] {
   const shares = Object.entries(endpoint?.shares?.pool.used ?? {});
   return [
     ...[...(reservations.get(member) ?? [])].map(({ command }) => `the memory reservation of ${command.op}`),
+    ...Object.entries(gatewayOf(member).reserved).flatMap(([name, count]) =>
+      count === 0 ? [] : [`a reservation of ${count} ${name} in the gateway`],
+    ),
     ...(member.checkpoints?.leases ?? []).map(
-      ({ leftMs }) => `a checkpoint lease until ${Math.round(now + leftMs)}`,
+      ({ leftMs }) => `${CHECKPOINT_LEASE} until ${Math.round(now + leftMs)}`,
     ),
     ...[...machine.followers].map(({ key }) => `a subscription to ${JSON.stringify(key)}`),
     ...workerCountsOf(machine).names.map((name) => `a worker of ${name}`),
-    ...(topics > 0 ? ['a subscription to a topic'] : []),
+    ...(topics > 0 ? [TOPIC_SUBSCRIPTION] : []),
+    // The clients stay connected at rest.
     ...shares.flatMap(([name, used]) =>
       used !== 0 && name !== 'connections' ? [`a share of ${used} ${name}`] : [],
     ),
   ].map((what) => `${what} on ${id}`);
 }
 
-/** Returns the leases of a cluster that has just recovered. Those that are not renewed from now on may belong to dead processes. */
+/**
+ * Returns the leases of a cluster that has just recovered. A fault may have orphaned those that are not renewed from now on: their owner
+ * has died, or has lost the reply to its request. The owners are not known here, so a lease that a live process has leaked before is among them.
+ */
 export function possibleOrphans(cluster: Cluster): ReadonlySet<string> {
-  return new Set(leasesOf(cluster));
+  return new Set(cluster.world.plan.faults.length === 0 ? [] : leasesOf(cluster));
 }
 
-/** Ends the work of all processes, while their nodes and connections stay open. Only `orphans` may then be left, until they expire. */
+/** Ends the work of all processes, while their nodes and connections stay open. Only `orphans` and the checkpoint leases of sync sessions may then be left, until they expire. */
 export async function checkRest(cluster: Cluster, checker: App, orphans: ReadonlySet<string>): Promise<void> {
   const { world } = cluster;
   const apps = [...cluster.apps.values(), checker].filter(({ isOpen }) => isOpen);
@@ -89,12 +101,15 @@ export async function checkRest(cluster: Cluster, checker: App, orphans: Readonl
     });
   const holdings = () => cluster.nodes.flatMap(holdingsOf);
   world.note('operator', 'brings the cluster to rest');
-  const drained = Promise.all(apps.map((app) => app.drain(DRAIN_MS)));
   for (const app of apps) app.stop();
+  // `close()` also ends subscriptions, and would hide one that ignores its signal. Subscriptions to keys cannot be checked yet, because workers and waiters have them too.
+  await demandNone(CLEANUP_MS, () => holdings().filter((what) => what.startsWith(TOPIC_SUBSCRIPTION)));
+  const drained = Promise.all(apps.map((app) => app.drain(DRAIN_MS)));
   await world.within('close-ends', 2 * DRAIN_MS, 'close()', drained);
   await demandNone(RELEASE_MS, () => leasesOf(cluster));
   // A sync session leaves its checkpoint leases to expire, so that the next session can use the chunks that it has fetched.
-  await demandNone(CLEANUP_MS, () => holdings().filter((what) => !what.startsWith('a checkpoint lease')));
+  const mayStay = (what: string) => world.plan.faults.length > 0 && what.startsWith(CHECKPOINT_LEASE);
+  await demandNone(CLEANUP_MS, () => holdings().filter((what) => !mayStay(what)));
   await demandNone(EXPIRY_MS, () => [...leasesOf(cluster), ...holdings()], new Set());
   await cluster.leader?.process?.member.group.checkpoints.take();
   await demandNone(CLEANUP_MS, holdings);

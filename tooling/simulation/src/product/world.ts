@@ -7,6 +7,8 @@ import type { PromiseName, Violation } from './promises.ts';
 
 /** A leader replaces an unreachable voter after a minute, so a recovery may take longer than that. */
 export const MAX_RECOVERY_MS = 120_000;
+/** No run lasts this long. */
+export const FOREVER_MS = 1e9;
 const WALL_START = Date.UTC(2030, 0, 1);
 const POLL_MS = 100;
 const MAX_FIELDS_LENGTH = 200;
@@ -94,6 +96,11 @@ export class World {
       }
       await this.sleep(POLL_MS);
     }
+  }
+
+  /** Waits until `haveArrived` returns true, for as long as a recovery may take. `what` names the awaited things, in the plural. */
+  waitFor(promise: PromiseName, what: string, haveArrived: () => boolean): Promise<void> {
+    return this.demand(promise, MAX_RECOVERY_MS, () => (haveArrived() ? null : `${what} are missing`));
   }
 
   /** Returns the result of `work`. The run fails if that takes longer than `limitMs`. */

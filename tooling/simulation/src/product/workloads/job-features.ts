@@ -5,7 +5,6 @@ import type { App } from '../app.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Entry } from '../observed-machine.ts';
 import type { RunningWorkload, Workload } from '../plan.ts';
-import { MAX_RECOVERY_MS } from '../world.ts';
 
 const KEY_CONCURRENCY = 2;
 /** With these options, only an `UnrecoverableError` makes a job die, and results outlast every jump of the clocks. */
@@ -88,23 +87,22 @@ class JobFeatures implements RunningWorkload {
   }
 
   async check(): Promise<void> {
-    await this.#waitFor('the awaited results', () => [...this.#awaiting].every(({ app }) => !app.isOpen));
-    await this.#waitFor('the ends of jobs', () => this.#live.length === 0);
+    const { world } = this.#cluster;
+    await world.waitFor('jobs-keep-options', 'the awaited results', () =>
+      [...this.#awaiting].every(({ app }) => !app.isOpen),
+    );
+    await world.waitFor('jobs-keep-options', 'the ends of jobs', () => this.#live.length === 0);
     const readers = this.#cluster.liveApps.map(({ host }) => this.#readers.get(host.name)?.endings ?? []);
     const expected = this.#endings ?? [];
-    await this.#waitFor('the events', () => readers.every(({ length }) => length >= expected.length));
+    await world.waitFor('jobs-keep-options', 'the events', () =>
+      readers.every(({ length }) => length >= expected.length),
+    );
     if (readers.some((endings) => endings.join() !== expected.join()))
       this.#fail('the events differ from the log');
   }
 
   #fail(text: string): void {
     this.#cluster.world.fail('jobs-keep-options', text);
-  }
-
-  #waitFor(what: string, holds: () => boolean): Promise<void> {
-    return this.#cluster.world.demand('jobs-keep-options', MAX_RECOVERY_MS, () =>
-      holds() ? null : `${what} are missing`,
-    );
   }
 
   get #live(): Logged[] {

@@ -5,7 +5,6 @@ import { canBeCalm } from '../calm.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Entry } from '../observed-machine.ts';
 import type { RunningWorkload, Workload } from '../plan.ts';
-import { MAX_RECOVERY_MS } from '../world.ts';
 
 const KEYS = ['big', 'big', 'big', 'a', 'b'];
 const RATE = { limit: 4, windowMs: 1_000 };
@@ -81,20 +80,17 @@ class JobLimits implements RunningWorkload {
   }
 
   async check(): Promise<void> {
-    await this.#waitFor('the awaited results', () => [...this.#awaiting].every(({ app }) => !app.isOpen));
-    await this.#waitFor('the ends of jobs', () =>
+    const { world } = this.#cluster;
+    await world.waitFor('jobs-keep-limits', 'the awaited results', () =>
+      [...this.#awaiting].every(({ app }) => !app.isOpen),
+    );
+    await world.waitFor('jobs-keep-limits', 'the ends of jobs', () =>
       [...this.#lines.values()].every(({ length }) => length === 0),
     );
   }
 
   #fail(text: string): void {
     this.#cluster.world.fail('jobs-keep-limits', text);
-  }
-
-  #waitFor(what: string, holds: () => boolean): Promise<void> {
-    return this.#cluster.world.demand('jobs-keep-limits', MAX_RECOVERY_MS, () =>
-      holds() ? null : `${what} are missing`,
-    );
   }
 
   async #putAndAwait(app: App, key: string): Promise<void> {

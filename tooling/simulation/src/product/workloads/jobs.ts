@@ -18,11 +18,10 @@ const QUEUES = { mails: 3, reports: 4 };
 type QueueName = keyof typeof QUEUES;
 const QUEUE_NAMES = Object.keys(QUEUES) as QueueName[];
 const RESTART_MS = 200;
-const FOREVER_MS = 1e9;
 
 /**
  * A `flaky` job throws in every attempt but the last, and a `failing` job in all. A `poison` job kills its process. An `endless` job runs
- * until the cluster comes to rest, and is then given back.
+ * until its process closes, and is then given back.
  */
 type Kind = 'healthy' | 'flaky' | 'failing' | 'poison' | 'endless';
 
@@ -175,8 +174,10 @@ class Jobs implements RunningWorkload {
     tracked.runs.add(run);
     try {
       if (tracked.kind === 'poison') await this.#crash(app);
-      if (tracked.kind === 'endless')
-        return await app.sleep(FOREVER_MS, app.signal).then(() => job.giveBack());
+      if (tracked.kind === 'endless') {
+        while (app.isOpen) await app.sleep(100);
+        return await job.giveBack();
+      }
       const isLong = random.chance(0.2);
       const signal = random.chance(0.5) ? job.signal : undefined;
       if (isLong) this.target = app;
@@ -226,7 +227,7 @@ class Jobs implements RunningWorkload {
       );
     for (const { app: other, job: earlier } of [...runs].filter((run) => run.app.isRunning)) {
       if (!earlier.ended && !earlier.lost && beganAt > calm.jumpedAt + LEASE_MS)
-        world.fail('leases-last', `${other.id} and ${app.id} run job ${job.value} at once`);
+        world.fail('one-job-holder', `${other.id} and ${app.id} run job ${job.value} at once`);
       if (
         other.hasTimedOut &&
         beganAt < other.timesOutAt + LEASE_MS / 2 &&

@@ -6,7 +6,7 @@ import { type Grant, LockLedger } from '../locks/ledger.ts';
 import { LockOrder } from '../locks/order.ts';
 import type { Entry } from '../observed-machine.ts';
 import type { RunningWorkload, Workload } from '../plan.ts';
-import { MAX_RECOVERY_MS } from '../world.ts';
+import { FOREVER_MS, MAX_RECOVERY_MS } from '../world.ts';
 
 interface LockSpec {
   readonly kind: 'mutex' | 'semaphore' | 'long lease' | 'election' | 'standby';
@@ -25,7 +25,6 @@ const LOCKS: readonly LockSpec[] = [
   // The winner of this election leads until it has to stop.
   { kind: 'standby', ttlMs: 10_000, permits: 1, callers: 0 },
 ];
-const FOREVER_MS = 1e9;
 
 interface LockState extends LockSpec {
   readonly name: string;
@@ -48,8 +47,8 @@ interface Work {
 /** Contends for mutexes, a semaphore and elections, through `run`, `acquire`, `tryAcquire` and `elect`. */
 export const workload: Workload = {
   situations: [
-    'grant',
     'grant with a line',
+    'grant',
     'lost lock',
     'lock held at a close',
     'lock taken by draining work',
@@ -300,9 +299,15 @@ class Locks implements RunningWorkload {
   /** Kills a waiter and starts its process again at once, so that the liveness checks cover the delay that the dead waiter causes. */
   async #killWaiter(): Promise<void> {
     const cluster = this.#cluster;
-    const { order } = this.#locks.find(({ kind }) => kind === 'long lease') as LockState;
+    const { name, order } = this.#locks.find(({ kind }) => kind === 'long lease') as LockState;
     await cluster.holdUntil(MAX_RECOVERY_MS, () => order.last !== undefined);
-    const host = cluster.hostOf(order.last as App);
+    const waiter = order.last;
+    if (waiter === undefined)
+      return cluster.world.fail(
+        'locks-are-fair',
+        `no process has waited for ${name}, although all contend for it`,
+      );
+    const host = cluster.hostOf(waiter);
     await cluster.world.sleep(cluster.callMs);
     await cluster.calm.suspend(() => {
       cluster.crash(host);

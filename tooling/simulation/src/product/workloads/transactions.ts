@@ -76,12 +76,12 @@ export const workload: Workload = {
     };
     const wave = (app: App, calls: number) =>
       Promise.all(Array.from({ length: calls }, () => increment(app)));
-    /** Runs `work`, unless enough other processes contend already. */
+    /** Runs `work`, unless the cluster is calm and enough other processes contend already. */
     const contend = (app: App, work: () => Promise<unknown>): Promise<unknown> => {
       const others = new Set(
         [...turns].map((turn) => turn.app).filter((each) => each !== app && each.isRunning),
       );
-      if (others.size >= MAX_CONTENDERS) return Promise.resolve();
+      if (others.size >= MAX_CONTENDERS && calm.isSince(world.sim.now)) return Promise.resolve();
       const turn = { app };
       turns.add(turn);
       return work().finally(() => turns.delete(turn));
