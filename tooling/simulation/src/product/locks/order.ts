@@ -100,7 +100,13 @@ export class LockOrder {
     return Math.max(sentAt, app.readyAt, app.backlogUntil) + 2 * callMs;
   }
 
+  /**
+   * A waiter that has arrived during a fault has no known rank. Its process estimates the group time of the arrival, and that estimate
+   * runs ahead while an outage stops group time. The later waiters of that process queue behind it.
+   */
   #isAhead(earlier: Wait, later: Wait): boolean {
+    const { since } = this.#cluster.calm;
+    if ([...this.#waits].some(({ app, arrivedAt }) => app === earlier.app && arrivedAt < since)) return false;
     return earlier.arrivedAt >= this.#jumpKnownAt && this.#inLineSince(earlier) < later.arrivedAt;
   }
 
