@@ -1,7 +1,7 @@
 /** Divides the tests into the parts of the thorough run, and each part into the batches that one Vitest process runs. */
 import { globSync } from 'node:fs';
 
-/** A part of the thorough run. Each takes less than an hour on two cores. */
+/** A part of the thorough run. Each must take less than an hour on two cores. */
 export interface Part {
   /** Matches the paths of the part's test files. A file belongs to the first part that matches it. */
   readonly files?: RegExp;
@@ -69,7 +69,7 @@ const needsRealTime = (path: string) => needsMachine(path) || path.includes('/te
 const folderOf = (path: string) => path.split('/', 2).join('/');
 
 /** Schedules test files. Tests with real processes depend on real time, so they run last, where other tests cannot starve them. */
-export function planStages(files: readonly string[], cores: number, thorough: boolean): Stage[] {
+export function planStages(files: readonly string[], cores: number): Stage[] {
   const batchEach = (paths: readonly string[]) =>
     paths.map((path) => ({ folder: folderOf(path), files: [path] }));
   const timed = files.filter(needsRealTime);
@@ -86,8 +86,8 @@ export function planStages(files: readonly string[], cores: number, thorough: bo
     {
       name: 'tests with real processes',
       batches: batchEach(timed.filter((path) => !needsMachine(path))),
-      // These tests spend most of their time waiting for elections and for other processes. The thorough ones cause more load.
-      concurrency: thorough ? 2 : 3,
+      // These tests spend most of their time waiting for elections and for other processes.
+      concurrency: 2,
     },
     {
       name: 'tests that need the whole machine',

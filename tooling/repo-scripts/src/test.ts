@@ -54,8 +54,7 @@ if (parts.includes('packages')) {
   await check('lint', lint);
 }
 const files = findTestFiles(root, isThorough).filter((path) => parts.includes(partOf(path) ?? ''));
-for (const stage of planStages(files, availableParallelism(), isThorough))
-  await phase(stage.name, () => runStage(stage));
+for (const stage of planStages(files, availableParallelism())) await phase(stage.name, () => runStage(stage));
 for (const name of isThorough ? parts : []) {
   const { bugs } = PARTS[name] ?? {};
   if (bugs !== undefined) await phase(name, () => findBugs(name, bugs));

@@ -31,14 +31,12 @@ it('every list of planted bugs is in one part', () => {
 });
 
 it.each([1, 2, 64])('on %i cores, each file runs once, and tests with real processes run last', (cores) => {
-  const stages = planStages(thorough, cores, true).map(({ batches }) =>
-    batches.flatMap(({ files }) => files),
-  );
+  const stages = planStages(thorough, cores).map(({ batches }) => batches.flatMap(({ files }) => files));
   expect(stages.flat().sort()).toEqual(thorough);
   expect(stages[0]?.filter((path) => /\/test\/(processes|deploy)\//.test(path))).toEqual([]);
   // Vitest would run all files of the package for an empty batch.
   expect(
-    planStages(thorough, cores, true).flatMap(({ batches }) => batches.map(({ files }) => files)),
+    planStages(thorough, cores).flatMap(({ batches }) => batches.map(({ files }) => files)),
   ).not.toContainEqual([]);
 });
 

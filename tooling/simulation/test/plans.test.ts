@@ -1,6 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { oneIn } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { timelineOf } from '../src/run/failure.ts';
 import type { Plan } from '../src/run/plan.ts';
@@ -9,7 +8,7 @@ import { runPlan } from '../src/run/run-plan.ts';
 const FOLDER = join(import.meta.dirname, 'plans');
 
 describe('plans that once caused a violation now pass', () => {
-  it.each(oneIn(3, readdirSync(FOLDER).sort()))('%s', async (file) => {
+  it.each(readdirSync(FOLDER))('%s', async (file) => {
     const plan = JSON.parse(readFileSync(join(FOLDER, file), 'utf8')) as Plan;
     const outcome = await runPlan(plan);
     expect(outcome.violation?.what ?? '', timelineOf(outcome).join('\n')).toBe('');

@@ -41,7 +41,7 @@ async function run(command: string, flags: Readonly<Record<string, string>>) {
 }
 
 describe('a process with an invalid flag names it, exits, and creates nothing', () => {
-  // A sample is enough here, because the flag parser's own tests check every error message.
+  // These flags stand for the others, because the flag parser's own tests check every error message.
   it.each([
     ['id', 'a b', 2],
     ['listen', 'nowhere', 2],

@@ -1,11 +1,11 @@
-import { often, THOROUGH } from '@smalti/config/thorough';
+import { THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { Clients } from '../../src/clients.ts';
 import { LedgerMachine } from '../../src/number-machines.ts';
 import { SimCluster } from '../../src/sim-cluster.ts';
 
 const ELECTION_MAX_MS = 2000;
-const SEEDS = often(12, 50);
+const SEEDS = 50;
 
 async function failover(seed: number): Promise<{ outage: number; terms: number }> {
   const cluster = await new SimCluster<number, void, number, LedgerMachine>({
