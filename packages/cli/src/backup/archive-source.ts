@@ -274,9 +274,10 @@ async function defaultCluster(
   warn: (message: string) => void,
 ): Promise<string | undefined> {
   if (configured === undefined || list) return undefined;
-  const { cluster, data, isChecked } = configured;
+  const { cluster, data, isChecked, isLocationGiven } = configured;
   const archived = new Set<string | undefined>(checkpoints.map((each) => each.cluster));
-  if (cluster !== undefined && !archived.has(cluster)) return isChecked ? cluster : undefined;
+  if (cluster !== undefined && !archived.has(cluster))
+    return isChecked && !isLocationGiven ? cluster : undefined;
   if (archived.size === 1 || (cluster === undefined && !isChecked)) return undefined;
   if (cluster !== undefined) {
     // After a restore, the configuration may still name the old cluster.

@@ -45,6 +45,8 @@ export interface ConfiguredCluster {
    * if none is configured. A restore is the opposite: its configuration may already name the new cluster.
    */
   readonly isChecked: boolean;
+  /** True if the command line gives the location. That archive may belong to another cluster, and need only the configured state machine. */
+  readonly isLocationGiven: boolean;
 }
 
 /** The backup that a command reads. The optional fields select a checkpoint in an archive. */
@@ -136,7 +138,7 @@ export function backupSettings(file: string, flags: Flags): BackupSettings {
 export function verifySettings(file: string | undefined, flags: Flags): VerifySettings {
   return {
     ...backupSource(file, flags),
-    ...configuredOf(flags, true),
+    ...configuredOf(file, flags, true),
     json: take(flags, 'json', checks.flag, false),
   };
 }
@@ -145,7 +147,7 @@ export function verifySettings(file: string | undefined, flags: Flags): VerifySe
 export function restoreSettings(file: string | undefined, flags: Flags): RestoreSettings {
   return {
     ...backupSource(file, flags),
-    ...configuredOf(flags, false),
+    ...configuredOf(file, flags, false),
     data: required(flags, 'data', checks.path, 'set the data directory of the new node'),
     ...identityOf(flags),
     ...usualOf(flags),
@@ -218,14 +220,21 @@ function identityOf(flags: Flags): Pick<RestoreSettings, 'id' | 'listen' | 'addr
   };
 }
 
-function configuredOf(flags: Flags, isChecked: boolean): { readonly configured?: ConfiguredCluster } {
+function configuredOf(
+  file: string | undefined,
+  flags: Flags,
+  isChecked: boolean,
+): { readonly configured?: ConfiguredCluster } {
   if (flags.config === undefined) return {};
   // The command's own `--cluster` and `--data` are no settings of the node.
   const { cluster: _, data: __, ...rest } = flags;
   const source = SettingsSource.ofCommand(rest, {});
   const data = source.raw('data');
   const cluster = source.get('cluster') ?? undefined;
-  return { configured: { cluster, data: typeof data === 'string' ? data : undefined, isChecked } };
+  const isLocationGiven = file !== undefined;
+  return {
+    configured: { cluster, data: typeof data === 'string' ? data : undefined, isChecked, isLocationGiven },
+  };
 }
 
 /** @param flags the result of `newNodeFlags`. */

@@ -67,7 +67,7 @@ describe('the checkpoint that a command reads from an archive', () => {
     const other = 'd4'.repeat(16);
     await client.put(key.replace(OLD_CLUSTER, other).replace('-1700', '-1600'), Uint8Array.of(1), signal);
     const configured = (cluster?: string, data?: string) =>
-      verify({ configured: { cluster, data, isChecked: true } });
+      verify({ configured: { cluster, data, isChecked: true, isLocationGiven: false } });
     await expect(configured(other)).rejects.toThrow(/damaged/);
     expect(warnings.at(-1)).toContain(`cluster ${OLD_CLUSTER} has a newer backup`);
     await expect(configured('e5'.repeat(16))).rejects.toThrow(
@@ -80,6 +80,12 @@ describe('the checkpoint that a command reads from an archive', () => {
     await expect(configured(undefined, directory)).rejects.toThrow(/damaged/);
     expect(await configured()).toMatchObject({ cluster: OLD_CLUSTER });
     expect(warnings.at(-1)).toContain(`this is ${OLD_CLUSTER}, which has the newest backup`);
+  });
+
+  it('may belong to another cluster than the configured one if the command line gives the archive', async () => {
+    await upload(10);
+    const configured = { cluster: 'e5'.repeat(16), data: undefined, isChecked: true, isLocationGiven: true };
+    expect(await verify({ configured })).toMatchObject({ cluster: OLD_CLUSTER });
   });
 
   it('needs --cluster for a restore if another cluster has a newer backup than the configured one', async () => {
@@ -98,7 +104,7 @@ describe('the checkpoint that a command reads from an archive', () => {
           network: 'smalti',
           keyFile: 'unused',
           json: true,
-          configured: { cluster: OLD_CLUSTER, data: undefined, isChecked: false },
+          configured: { cluster: OLD_CLUSTER, data: undefined, isChecked: false, isLocationGiven: false },
           ...flags,
         },
         { keys: [Buffer.from('the key of the new group')], exposed: false, doubt: null },

@@ -121,8 +121,11 @@ describe('backup commands', () => {
     const [config, cluster] = [join(dir, 'node.json'), 'c3'.repeat(16)];
     writeFileSync(config, JSON.stringify({ archive: 'backups', cluster, data: 'old' }));
     for (const command of ['verify', 'restore']) {
-      const configured = { cluster, data: 'old', isChecked: command === 'verify' };
+      const configured = { cluster, data: 'old', isChecked: command === 'verify', isLocationGiven: false };
       expect((await run(command, '--config', config)).settings).toMatchObject({ configured });
+      expect((await run(command, 'other', '--config', config)).settings).toMatchObject({
+        configured: { ...configured, isLocationGiven: true },
+      });
     }
   });
 
