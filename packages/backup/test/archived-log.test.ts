@@ -350,6 +350,51 @@ describe('a time, after the clock was set back', () => {
     expect(await selected(replica, 11_500)).toEqual(expected);
   });
 
+  it('is refused if the entry that gives back the lead is damaged, so that its term is unknown', async () => {
+    const archive = new MemoryArchive();
+    const replica = await established(archive);
+    replica.restart(HOUR_MS);
+    await replica.setClockBack(HOUR_MS);
+    replica.write(3);
+    await replica.setClockBack(-HOUR_MS);
+    const object = archive.objects.get(segmentKeys(archive).at(-1) ?? '') as Uint8Array;
+    object[20] = (object[20] ?? 0) ^ 1;
+    await expect((await historyOf(replica)).find({ time: START + 11_500 }, signal)).rejects.toThrow(
+      'is ambiguous',
+    );
+  });
+
+  /** Sets the clock back among three entries that are compacted before their upload. */
+  async function setBackInGap(replica: Replica, ms: number, everyMs = 1_000): Promise<void> {
+    await replica.uploadLog();
+    replica.write(3, everyMs);
+    replica.leadMs += ms;
+    replica.checkpoint();
+    replica.compact();
+    await replica.backUp();
+  }
+
+  it('is refused if the clock may have shown it again in a gap of the log', async () => {
+    const replica = await established();
+    await setBackInGap(replica, 6_000);
+    expect([await selected(replica, 3_500), await selected(replica, 5_500)]).toEqual([5, [7, 12]]);
+  });
+
+  it('is refused after a jump of days that a gap undoes, but not before that jump', async () => {
+    const replica = await established();
+    replica.restart(72 * HOUR_MS);
+    replica.write(2);
+    await setBackInGap(replica, 72 * HOUR_MS, 25 * HOUR_MS);
+    expect(await selected(replica, 72 * HOUR_MS + 11_500)).toEqual([14, 15]);
+    expect(await selected(replica, 5_500)).toBe(7);
+  });
+
+  it('is not refused if a gap holds both a jump of days and its correction', async () => {
+    const replica = await established();
+    await setBackInGap(replica, 72 * HOUR_MS, 25 * HOUR_MS);
+    expect(await selected(replica, 5_500)).toBe(7);
+  });
+
   it('is not refused long after a small step, although no entry lies between them', async () => {
     const replica = await established();
     await replica.setClockBack(2_000);

@@ -10,6 +10,8 @@ import type { Segment } from './log-layout.ts';
 const CORRECTED_SHARE = 0.9;
 /** Calendar time follows the clocks to within this many milliseconds. */
 const CLOCK_TOLERANCE_MS = 1_000;
+/** A clock may have been ahead by this much since before the archive begins, as after a wrong time zone. */
+const MAX_UNSEEN_ERROR_MS = 86_400_000;
 /** A tick's payload begins with the jump of group time that it logs. */
 const JUMP_BYTES = 8;
 
@@ -81,7 +83,8 @@ export class Timeline {
       const next = this.#points[at + 1];
       // Before the clock was set back, it ran on with the old lead.
       const end = next === undefined ? Infinity : next.time - Math.min(point.leadMs, next.leadMs);
-      if (dateOf(point) <= time && time < end) passes.push(await this.#passAt(at, time));
+      if ((dateOf(point) <= time && time < end) || /* mark: repeats-in-gap */ this.#mayRepeatInGap(at, time))
+        passes.push(await this.#passAt(at, time));
     }
     if (!passes.some(({ isKnown }) => isKnown)) return null;
     const possible: Pass[] = [];
@@ -104,6 +107,18 @@ export class Timeline {
     const points = [...new Map(meant.map((each) => [each.index, each])).values()].sort(byIndex);
     const message = `${new Date(time).toISOString()} is ambiguous, because the cluster's clock was set back: select one of the indexes ${points.map(({ index }) => index).join(', ')}`;
     throw new SmaltiError('BAD_OPTION', message, { details: { points } });
+  }
+
+  /** Returns true if a clock that was ahead at `time` may have been set back, and have shown it again, in a gap after a position. */
+  #mayRepeatInGap(at: number, time: number): boolean {
+    const [point, next] = [this.#at(at), this.#points[at + 1]];
+    if (next === undefined || next.index === point.index + 1) return false;
+    if (time < point.time - next.leadMs || time >= dateOf(next)) return false;
+    // A larger step needs an earlier jump of its size. Without one, the clock has also jumped ahead within the gap.
+    const stepMs = next.leadMs - point.leadMs;
+    const isJump = (from: DatedPoint, i: number): boolean =>
+      dateOf(from) <= time && dateOf(this.#at(i + 1)) - dateOf(from) >= CORRECTED_SHARE * stepMs;
+    return stepMs <= MAX_UNSEEN_ERROR_MS || this.#points.slice(0, at).some(isJump);
   }
 
   async #passAt(at: number, time: number): Promise<Pass> {
@@ -154,7 +169,7 @@ export class Timeline {
     const period = this.#stalePeriodOf(pass, time);
     if (period === null) return false;
     const wasAhead = pass.isShown && (await this.#hasTerm(period.start + 1, previous?.term));
-    return !wasAhead || (await this.#hasTerm(period.end, previous?.term));
+    return !wasAhead || [undefined, previous?.term].includes(await this.#termAt(period.end));
   }
 
   /** Returns true if the clock may have jumped ahead in `pass` by mistake. Its correction then cannot go back to before that jump. */
@@ -184,10 +199,15 @@ export class Timeline {
 
   /** Returns true if the entry at a position can be read, and has this term. */
   async #hasTerm(position: number, term: number | undefined): Promise<boolean> {
+    return term !== undefined && (await this.#termAt(position)) === term;
+  }
+
+  /** Returns the term of the entry at a position, or undefined if that entry cannot be read. */
+  async #termAt(position: number): Promise<number | undefined> {
     const { index } = this.#at(position);
     const segment = this.#segmentWith(index, index);
     const entries = segment && (await this.#entriesOf(segment));
-    return Array.isArray(entries) && entries.some((each) => each.index === index && each.term === term);
+    return Array.isArray(entries) ? entries.find((each) => each.index === index)?.term : undefined;
   }
 
   #entriesOf(segment: Segment): Promise<readonly Entry[] | SmaltiError> {

@@ -189,6 +189,12 @@ export const BUGS: readonly Bug[] = [
       marks: { 'applied-lead': 'status.clock.leadMs' },
       symptom: /wrong time|a time restores the wrong state/,
     },
+    'step-in-gap-ignored': {
+      what: 'A restore by time ignores that the clock was set back in a gap of the archived log',
+      seed: 78,
+      marks: { 'repeats-in-gap': 'false' },
+      symptom: /a time restores the wrong state/,
+    },
     'later-skip-dropped': {
       what: 'A restore copies a command without the later entry that skips it',
       marks: { 'later-skips': '[]' },

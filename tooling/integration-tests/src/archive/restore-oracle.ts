@@ -155,7 +155,7 @@ export class RestoreOracle {
       if (error.details?.points === undefined) throw error;
       return null;
     });
-    if (point === null && !isPlain) return;
+    if (point === null && (!isPlain || mayRepeatInGap(offer, time))) return;
     const index = await this.#restore(offer, { time });
     const found = points[index - 1] as Point;
     // The archive may end before further entries with the same stamp.
@@ -248,7 +248,11 @@ export class RestoreOracle {
       for (const [day, index] of new Map(dated.map((each) => [dayOf(each.time), each.index]))) {
         const isAsGood = ({ entry, trueTime }: Point) =>
           entry.index >= index && dayOf(trueTime + aheadMs) <= day;
-        if (day >= today - RETENTION_DAYS && !keptPoints.some(isAsGood))
+        // Writing a shared checkpoint again does not make it younger for the other cluster, which may delete it.
+        const point = log.at(index) as Point;
+        const isShared = this.logs.some((other) => other !== log && other.at(index) === point);
+        const since = isShared ? dayOf(point.trueTime + aheadMs) : day;
+        if (since >= today - RETENTION_DAYS && !keptPoints.some(isAsGood))
           throw new Error(`the last checkpoint of a day is lost: index ${index} of ${log.name}`);
       }
     }
@@ -261,6 +265,18 @@ async function checkGaps({ history, whole, ranges }: Offer): Promise<void> {
     if (!isOffered && (await history.find({ index }, signal, whole)) !== null)
       throw new Error(`a restore crosses a gap: index ${index}`);
   }
+}
+
+/** Returns true if the clock was set back in a later gap, so far that the archive cannot rule out a second pass of `time`. */
+function mayRepeatInGap({ logs, ranges }: Offer, time: number): boolean {
+  return ranges.some(({ to }, i) => {
+    const next = ranges[i + 1]?.from.index ?? 0;
+    const gap = (logs[0] as ModelLog).points.slice(to.index - 1, next);
+    const start = gap[0]?.entry.stamp ?? Infinity;
+    return (
+      to.time >= time && gap.some(({ entry, calendarTime }) => start - (entry.stamp - calendarTime) <= time)
+    );
+  });
 }
 
 /** Checks that a restored log ends with nothing but skips, and skips every command whose skip is on offer. */

@@ -18,7 +18,7 @@ describe('concurrent uploads to an archive, with pauses, crashes and late reques
 describe('ten days of backups, with store faults, leader changes, wrong clocks and a second writer', {
   timeout: 300_000,
 }, () => {
-  it.each([...seeds([30], 100), ...(THOROUGH ? [9, 46, 120, 122, 140, 168] : [])])(
+  it.each([...seeds([30], 100), ...(THOROUGH ? [9, 46, 78, 92, 102, 120, 122, 140, 168] : [])])(
     'offer only true states, and keep what retention promises: seed %i',
     async (seed) => {
       const { problems, counts } = await runRestores(seed);
