@@ -284,10 +284,10 @@ export class Replica implements ReplicaComponents {
     return { machine: version.known.newest, failed: failure?.command ?? null };
   }
 
-  /** Logs a change of calendar time. Returns false if commands must wait, because such a change may have to precede them. */
-  keepCalendar(): boolean {
+  /** Proposes the tick that must precede the waiting commands. Returns false if they must wait, because a new leader cannot tell yet. */
+  tickBeforeCommands(): boolean {
     // If the state machine is stopped or paused, waiting for it would block every write.
-    return this.applier.stopped || this.applier.paused || this.#ticker.keepCalendar();
+    return this.applier.stopped || this.applier.paused || this.#ticker.tickBeforeCommands();
   }
 
   /** Called at the end of each event loop turn. */

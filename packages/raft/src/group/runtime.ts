@@ -335,12 +335,12 @@ export class GroupRuntime implements GroupComponents, GroupNow {
     const { replica, health } = this;
     if (replica === null || health.over) return;
     const { driver } = replica;
-    const knowsDate = replica.keepCalendar();
+    const mayAppend = replica.tickBeforeCommands();
     // Flush reads first, because a read may need a tick entry, which must precede the commands sent after that read.
     this.reads.flush();
     if (driver.leads) this.backlog.update(driver.last.index, driver.commit);
     this.admission.turn();
-    this.proposals.turn(driver.proposing || !knowsDate);
+    this.proposals.turn(driver.proposing || !mayAppend);
     this.forwarding.turn();
     // A follower's engine has no end-of-turn work.
     if (driver.leads) driver.step({ type: 'turn-end' });

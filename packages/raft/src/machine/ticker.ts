@@ -86,11 +86,10 @@ export class Ticker {
 
   /**
    * Proposes a new lead, or a tick for the held reads, if one is due. Returns false while a new leader cannot tell, because it has not
-   * applied the earlier entries. A command that was appended then could convert a date with a lead that an outage has outdated.
+   * applied the earlier entries. A command that was appended then could overtake the tick for a read, or convert a date with an outdated lead.
    */
-  keepCalendar(): boolean {
-    if (this.#stopped || this.#machine.calendarLead === undefined || !this.#context.consensus.leads)
-      return true;
+  tickBeforeCommands(): boolean {
+    if (this.#stopped || !this.#context.consensus.leads) return true;
     if (!this.#knows()) return false;
     // A read is answered before a later command of its handle at the latest, so the tick that it waits for must precede the commands.
     if (!this.#proposeLead() && this.#held.length > 0 && this.#flight === null && this.#isDue())

@@ -258,6 +258,19 @@ describe('ticks', () => {
     expect(follower.machine.ticks).toBe(1);
   });
 
+  it('come between a read and the next command of the same handle, if both waited for an election', async () => {
+    const cluster = await new LeaseCluster().ready();
+    const [leader] = await cluster.pair();
+    await cluster.take(leader, 'a', 500);
+    cluster.kill(leader.id);
+    await cluster.sim.runFor(700);
+    const calls = cluster.running.map(({ group }) =>
+      Promise.all([group.query('a', 'strong'), group.execute({ name: 'b', ms: 1_000 })]),
+    );
+    const answers = await cluster.sim.complete(Promise.all(calls));
+    expect(answers.map(([{ result }]) => result)).toEqual([false, false]);
+  });
+
   it('are awaited only while the leader leads', async () => {
     const cluster = await new LeaseCluster().ready();
     const [leader] = await cluster.pair();
