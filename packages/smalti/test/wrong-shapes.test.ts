@@ -511,6 +511,7 @@ describe('the group of a member', () => {
       () => members.change([{ type: 'delete', node: 'n1' }]),
       () => members.transfer(call),
       () => when.advanced(call),
+      () => when.reaches(call, 1),
       () => when.changes(call),
     ];
     for (const each of calls) expect(await codeOf(each), String(each)).toBe('BAD_OPTION');

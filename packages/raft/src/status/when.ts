@@ -84,12 +84,13 @@ export class GroupWhen implements When {
       const text = 'invalid index: must be a number, such as at.index, or a range with last';
       return Promise.reject(callError('BAD_OPTION', text, 'none'));
     }
-    const now = this.#now.position(position);
+    // An invalid position has no cursor, and `#wait` rejects it.
+    const now: Cursor | undefined = this.#now.position(position);
     const reached: Test<Cursor> = (event) => {
       const at = movedTo(event, position);
       return at !== null && at.value.index >= wanted ? at : null;
     };
-    return this.#wait(now.index >= wanted ? { value: now } : null, reached, options, position);
+    return this.#wait(now?.index >= wanted ? { value: now } : null, reached, options, position);
   }
 
   changed(position: Position, options: CallOptions = {}): Promise<Cursor> {
