@@ -175,8 +175,9 @@ export class ArchiveClient {
         request.abort(new Error(`timed out after ${timeoutMs} ms; check the network and the store`));
         timeoutMs *= 2;
       });
+      const unsubscribe = onAbort([signal], (reason) => request.abort(reason));
       try {
-        return await untilAborted(AbortSignal.any([signal, request.signal]), (each) => send(each, progress));
+        return await untilAborted(request.signal, (each) => send(each, progress));
       } catch (error) {
         signal.throwIfAborted();
         const failure = this.#failureOf(open.what, error);
@@ -184,6 +185,7 @@ export class ArchiveClient {
         if (!failure.retryable || attempt >= this.#attempts || isHopeless) throw failure;
       } finally {
         timer.cancel();
+        unsubscribe();
       }
       await sleep(clock, FIRST_BACKOFF_MS * 2 ** (attempt - 1) * (0.5 + random.next()), signal);
     }

@@ -1,4 +1,4 @@
-import { type CheckpointRoot, type Manifest, openRoot, SmaltiError, toHex } from '@smalti/core';
+import { type CheckpointRoot, type Manifest, onAbort, openRoot, SmaltiError, toHex } from '@smalti/core';
 import { type PartSource, reachedParts, readAll, requireAgreed } from '../reached-parts.ts';
 import type { ArchiveClient } from './archive-client.ts';
 import { byIndex, type LogPoint, pointOf } from './claims.ts';
@@ -137,14 +137,16 @@ export class ArchiveUploader {
   async upload(given: Upload): Promise<ArchivedCheckpoint> {
     requireAgreed(given.manifest);
     const finished = new AbortController();
+    const unsubscribe = onAbort([given.signal], (reason) => finished.abort(reason));
     try {
-      const signal = AbortSignal.any([given.signal, finished.signal]);
+      const { signal } = finished;
       const { manifest, parts, leadMs = 0, leadAt, pace = async () => {} } = given;
       const [bytes] = await readAll(parts, [manifest.root]);
       const root = openRoot(manifest.root, bytes as Uint8Array, this.#client.ports.hasher);
       const checkpointLeadMs = (await leadAt?.({ index: root.anchor.index, time: root.time })) ?? leadMs;
       return await this.#upload(root, { ...given, pace, leadMs, checkpointLeadMs, signal });
     } finally {
+      unsubscribe();
       finished.abort();
     }
   }
