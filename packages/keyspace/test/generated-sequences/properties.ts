@@ -162,6 +162,8 @@ const PROPERTIES: Readonly<Record<string, (step: Step) => void>> = {
     entry,
     result,
     fork,
+    before,
+    liveBefore,
     liveAfter,
   }) {
     const machine = fork();
@@ -174,7 +176,10 @@ const PROPERTIES: Readonly<Record<string, (step: Step) => void>> = {
       );
     }
     assert.deepEqual(apply(machine, entry), result);
-    assertSameState(liveState(machine, entry), liveAfter);
+    // Each command removes some expired data, and a step is charged for the rest. So the extra transaction can lower the charge.
+    const hasExpired = before.differences(liveBefore).length > 0;
+    const differences = liveState(machine, entry).differences(liveAfter);
+    assert.deepEqual(idsOf(differences.filter(({ key }) => !(hasExpired && key === '#allowances'))), []);
   },
 
   "a script's effects are those of the plain command"({ entry, result, fork, before, liveAfter }) {
