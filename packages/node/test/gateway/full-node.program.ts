@@ -142,12 +142,13 @@ async function fill(): Promise<void> {
   }
 }
 
+/** Measures the event loop's thread alone, because the garbage collector's other threads block no timer. */
 function measureEntries(): void {
   const apply = machine.apply.bind(machine);
   machine.apply = (command, context) => {
-    const before = process.cpuUsage();
+    const before = process.threadCpuUsage();
     const result = apply(command, context);
-    const ms = process.cpuUsage(before).user / 1_000;
+    const ms = process.threadCpuUsage(before).user / 1_000;
     const op = command.op === 'transaction' ? `transaction of ${command.steps[0]?.op}` : command.op;
     if (ms > slowest.ms) slowest = { op, ms };
     return result;
