@@ -338,7 +338,8 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   #runForScript(step: KvStep, log?: KvStep[]): KvResult {
     const operation = operationOf(step.op);
     // The effects of a script must hold only steps that every member can decode.
-    if (log !== undefined && operation.since > this.#turn.version) return notActive(operation.since);
+    if (log !== undefined && operation.since > /* mark: script-step-version */ this.#turn.version)
+      return notActive(operation.since);
     const { writes } = this.#live;
     const result = this.#turn.apart(() => this.#execute(operation, step));
     if (result.kind === 'error' || isQueryNumber(operation.number)) return result;

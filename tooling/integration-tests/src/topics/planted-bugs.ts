@@ -176,7 +176,7 @@ export const BUGS: readonly Bug[] = [
     {
       'logged-under-version-4': {
         what: 'A script logs a step that members of version 4 cannot decode',
-        marks: { 'logged-messages-version': '4' },
+        marks: { 'logged-messages-version': '4', 'script-step-version': '5' },
       },
     },
   ),

@@ -571,6 +571,7 @@ export const BUGS: readonly Bug[] = [
     },
     'idle-counts-stand-still': {
       what: 'Queues set no alarms',
+      seed: 2,
       marks: { 'sets-no-alarm': '0' },
       symptom: /^counts-are-true:/,
     },

@@ -15,7 +15,7 @@ export const CATCH_UP: readonly Bug[] = [
   ...foundBy(simulate, /^byte budgets hold:/, {
     'session-holds-anything': {
       what: 'H20: A session buffers all responses without a limit',
-      seed: 4,
+      seed: 9,
       file: 'packages/sync-kit/src/run-assembler.ts',
       find: '    if (this.bytes + all <= this.#budget) return { items, bytes: all };',
       replace: '    if (this.bytes >= 0) return { items, bytes: all };',
