@@ -11,12 +11,13 @@ import { ARCHIVE_EVERY_MS, type Cluster, memberOf, statusOf } from './cluster.ts
 import { FaultyArchive } from './faulty-archive.ts';
 import { FOREVER_MS, MAX_RECOVERY_MS, type World } from './world.ts';
 
-const SEGMENT_KEY = /segments-1\/(\d+)-(\d+)-\d+-(\d+)-/;
+const SEGMENT_KEY = /segments-1\/(\d+)-(\d+)-(\d+)-(\d+)-/;
+const MANIFEST_KEY = /manifests\/(\d+)-(\d+)-/;
 const AUDIT_EVERY_MS = 250;
 
 /** An archived segment with entries from after the snapshot. */
 interface ForkedSegment {
-  readonly first: number;
+  readonly start: LogPoint;
   readonly end: LogPoint;
   readonly isOfCopy: boolean;
 }
@@ -91,13 +92,14 @@ export async function runCopy(cluster: Cluster): Promise<void> {
     const warnings = memberOf(cluster.leader)?.archive?.status.warnings ?? [];
     return warnings.some((each) => each.includes('second history')) ? null : 'no leader warns of the copy';
   });
-  await auditHistories(world, id, segments());
+  if (!fitsIntoGap(world, fork, written)) await auditHistories(world, id, segments());
 }
 
 function forkedSegments(world: World, fork: number, written: ReadonlySet<string>): ForkedSegment[] {
   return [...world.archive.objects.keys()].flatMap((key) => {
-    const [first = 0, index = 0, time = 0] = SEGMENT_KEY.exec(key)?.slice(1).map(Number) ?? [];
-    return index > fork ? [{ first, end: { index, time }, isOfCopy: written.has(key) }] : [];
+    const [first = 0, index = 0, firstTime = 0, time = 0] = SEGMENT_KEY.exec(key)?.slice(1).map(Number) ?? [];
+    const start = { index: first, time: firstTime };
+    return index > fork ? [{ start, end: { index, time }, isOfCopy: written.has(key) }] : [];
   });
 }
 
@@ -108,12 +110,32 @@ async function auditFork(
   fork: number,
   segments: readonly ForkedSegment[],
 ): Promise<void> {
-  const writers = new Set(segments.flatMap(({ first, isOfCopy }) => (first <= fork + 1 ? [isOfCopy] : [])));
+  const writers = new Set(
+    segments.flatMap(({ start, isOfCopy }) => (start.index <= fork + 1 ? [isOfCopy] : [])),
+  );
   if (writers.size < 2) return;
   world.count('archive with a fork');
   const { length } = await ArchivedHistory.list(clientOf(world), id, NEVER_ABORTED);
   if (length < 2)
     world.fail('backups-restore', `the logs differ after index ${fork}, but the archive shows one history`);
+}
+
+/**
+ * Returns true if the copy has archived no checkpoint, and its log ends before every state that the original has archived since the
+ * snapshot, by index and by time. The original itself could have written such a log, so the promise excludes this case.
+ */
+function fitsIntoGap(world: World, fork: number, written: ReadonlySet<string>): boolean {
+  const checkpoints = [...world.archive.objects.keys()].flatMap((key) => {
+    const [index = 0, time = 0] = MANIFEST_KEY.exec(key)?.slice(1).map(Number) ?? [];
+    return index > fork ? [{ start: { index, time }, isOfCopy: written.has(key) }] : [];
+  });
+  if (checkpoints.some(({ isOfCopy }) => isOfCopy)) return false;
+  const segments = forkedSegments(world, fork, written);
+  const ofOriginal = [...checkpoints, ...segments].filter(({ isOfCopy }) => !isOfCopy);
+  return segments.every(
+    ({ isOfCopy, end }) =>
+      !isOfCopy || ofOriginal.every(({ start }) => end.index < start.index && end.time <= start.time),
+  );
 }
 
 async function auditHistories(
