@@ -443,6 +443,32 @@ describe('a copy that has uploaded only its log', () => {
     ]);
   });
 
+  it('does not fill a gap of the original, although it fits by index and time, if its term is higher', async () => {
+    const original = await established();
+    await original.backUp();
+    const copy = original.copy();
+    original.write(9);
+    original.checkpoint();
+    original.compact();
+    await original.backUp();
+    copy.restart();
+    copy.write(2);
+    // A new leader uploads its last checkpoint again, and with it a record.
+    const { manifest, parts } = copy.checkpoints.at(-1) as Checkpoint;
+    const evidence = { log: copy, remembered: [], readBarrier: async () => {} };
+    await copy.uploader.upload({ manifest, parts: partsIn(parts), signal, evidence });
+    await copy.uploadLog();
+    const expected = async () => {
+      const [ofOriginal, ofCopy] = (await historiesOf(original)) as [ArchivedHistory, ArchivedHistory];
+      expect(await restored(original, ofOriginal, { index: 17 })).toBeNull();
+      expect(await restored(copy, ofCopy, null)).toBe(17);
+    };
+    await expected();
+    original.write(1);
+    await original.backUp();
+    await expected();
+  });
+
   it('is noticed by an idle leader, unlike the late segment of its predecessor', async () => {
     const predecessor = await established();
     const leader = predecessor.copy();

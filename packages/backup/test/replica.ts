@@ -1,5 +1,6 @@
 import {
   type CommittedLog,
+  cursor,
   type Entry,
   EntryKind,
   encodeMarker,
@@ -112,7 +113,7 @@ export class Replica implements CommittedLog {
     const marker = this.#append(EntryKind.marker, encodeMarker({ format: SMALL }));
     const checkpoint = cut(
       { machine: items(this.size, `${this.now}`) },
-      { ...header(marker), time: this.now },
+      { ...header(marker), anchor: cursor(this.term, marker), time: this.now },
     );
     this.#append(
       EntryKind.outcome,

@@ -15,7 +15,7 @@ import {
   type Segment,
   shortName,
 } from './log-layout.ts';
-import { type Comparison, compareOverlaps } from './overlaps.ts';
+import { type Comparison, compareAcrossGaps, compareOverlaps } from './overlaps.ts';
 
 /** A position in a log, and its group time. */
 export interface LogPoint {
@@ -58,7 +58,11 @@ export async function listCluster(
   const { keys: recordKeys, records } = await readRecords(client, cluster, signal);
   const checkpoints = generations.flatMap((each) => each.checkpoints).sort(byIndex);
   const paths = pathsOf(segments);
-  const comparisons = await compareOverlaps(client, segments, paths, earlier?.comparisons ?? [], signal);
+  const known = earlier?.comparisons ?? [];
+  const comparisons = await compareOverlaps(client, segments, paths, known, signal);
+  // Gaps are common, so they are read only once a record shows a second history.
+  if (/* mark: terms-across-gaps */ records.some(({ foreign }) => foreign.length > 0))
+    comparisons.push(...(await compareAcrossGaps(client, paths, checkpoints, known, signal)));
   return { generations, checkpoints, segments, paths, comparisons, recordKeys, records };
 }
 
@@ -68,7 +72,7 @@ interface Evidence {
   readonly entries?: readonly LogPoint[];
   readonly path?: Path;
   readonly record?: HistoryRecord;
-  /** The ids of the segments whose entries differ from those of the path. */
+  /** The segments and checkpoints that were read, and belong to another history than the path. */
   readonly rivals?: readonly string[];
 }
 

@@ -1,15 +1,18 @@
-import { compareBytes, type Entry, SmaltiError } from '@smalti/core';
+import { compareBytes, SmaltiError } from '@smalti/core';
 import { type ArchiveClient, forEachConcurrently } from './archive-client.ts';
-import { endsOf, type Path, type Segment } from './log-layout.ts';
+import type { ArchivedCheckpoint } from './layout.ts';
+import { endsOf, type Path, type Segment, shortName } from './log-layout.ts';
+import { readManifestObject } from './objects.ts';
 import { readSegment } from './segment.ts';
 
 /** Only the newest overlaps are read. By the time of the older ones, checkpoints and records show a fork. */
 const MAX_COMPARISONS = 16;
 
-/** The result of reading two segments that have an index in common. */
+/** The result of reading the last segment of a path, and another segment or a checkpoint. */
 export interface Comparison {
+  /** The id of a segment, or the short name of a checkpoint, for each of the two. */
   readonly ids: readonly [string, string];
-  /** True if the segments have different entries at one index, and therefore belong to different histories. */
+  /** True if the two belong to different histories. */
   readonly differs: boolean;
 }
 
@@ -29,11 +32,7 @@ export async function compareOverlaps(
 ): Promise<Comparison[]> {
   const known = new Map(earlier.map((each) => [each.ids.join(), each]));
   const comparisons: Comparison[] = [];
-  const read = (segment: Segment): Promise<readonly Entry[] | null> =>
-    readSegment(client, segment, signal).catch((error) => {
-      if (!(error instanceof SmaltiError) || error.retryable) throw error;
-      return null;
-    });
+  const read = (segment: Segment) => readSegment(client, segment, signal).catch(nullIfUnreadable);
   const pairs = paths.flatMap((path) => {
     const { tip } = endsOf(path);
     const others = segments.filter(
@@ -53,4 +52,45 @@ export async function compareOverlaps(
     comparisons.push({ ids, differs });
   });
   return comparisons;
+}
+
+/**
+ * Compares the end of each path before a gap with the next checkpoint. Terms never fall within one history, but a copy of a data directory
+ * begins a new term, which the original need not have reached. An object that cannot be read proves nothing, and is left out.
+ *
+ * @param paths in descending order of their last index.
+ * @param checkpoints in ascending order.
+ * @param earlier results that need not be read again.
+ */
+export async function compareAcrossGaps(
+  client: ArchiveClient,
+  paths: readonly Path[],
+  checkpoints: readonly ArchivedCheckpoint[],
+  earlier: readonly Comparison[],
+  signal: AbortSignal,
+): Promise<Comparison[]> {
+  const comparisons: Comparison[] = [];
+  const pairs = paths.flatMap((path) => {
+    const { tip } = endsOf(path);
+    const isContinued = paths
+      .map(endsOf)
+      .some((other) => other.head.first <= tip.last && tip.last < other.tip.last);
+    const next = checkpoints.find(({ index }) => index > tip.last);
+    return isContinued || next === undefined ? [] : [[tip, next] as const];
+  });
+  await forEachConcurrently(pairs.slice(0, MAX_COMPARISONS), async ([tip, next]) => {
+    const ids = [tip.id, shortName(next)] as const;
+    const result = earlier.find((each) => each.ids.join() === ids.join());
+    if (result !== undefined) return void comparisons.push(result);
+    const last = (await readSegment(client, tip, signal).catch(nullIfUnreadable))?.at(-1);
+    const object = await readManifestObject(client, next, signal).catch(nullIfUnreadable);
+    if (last !== undefined && object !== null)
+      comparisons.push({ ids, differs: last.term > object.manifest.anchor.term });
+  });
+  return comparisons;
+}
+
+function nullIfUnreadable(error: unknown): null {
+  if (!(error instanceof SmaltiError) || error.retryable) throw error;
+  return null;
 }

@@ -114,6 +114,7 @@ export class Timeline {
     const [point, next] = [this.#at(at), this.#points[at + 1]];
     if (next === undefined || next.index === point.index + 1) return false;
     if (time < point.time - next.leadMs || time >= dateOf(next)) return false;
+    if (this.#segmentWith(point.index + 1, next.index) !== undefined) return false;
     // A larger step needs an earlier jump of its size. Without one, the clock has also jumped ahead within the gap.
     const stepMs = next.leadMs - point.leadMs;
     const isJump = (from: DatedPoint, i: number): boolean =>

@@ -276,8 +276,11 @@ async function defaultCluster(
   if (configured === undefined || list) return undefined;
   const { cluster, data, isChecked, isLocationGiven } = configured;
   const archived = new Set<string | undefined>(checkpoints.map((each) => each.cluster));
-  if (cluster !== undefined && !archived.has(cluster))
-    return isChecked && !isLocationGiven ? cluster : undefined;
+  if (cluster !== undefined && !archived.has(cluster)) {
+    if (isChecked && !isLocationGiven) return cluster;
+    if (isChecked) warn(`the archive has no backup of cluster ${cluster}, which the configuration names`);
+    return undefined;
+  }
   if (archived.size === 1 || (cluster === undefined && !isChecked)) return undefined;
   if (cluster !== undefined) {
     // After a restore, the configuration may still name the old cluster.

@@ -86,6 +86,7 @@ describe('the checkpoint that a command reads from an archive', () => {
     await upload(10);
     const configured = { cluster: 'e5'.repeat(16), data: undefined, isChecked: true, isLocationGiven: true };
     expect(await verify({ configured })).toMatchObject({ cluster: OLD_CLUSTER });
+    expect(warnings.at(-1)).toContain(`no backup of cluster ${configured.cluster}`);
   });
 
   it('needs --cluster for a restore if another cluster has a newer backup than the configured one', async () => {

@@ -54,9 +54,14 @@ export function trueTimeOf(sim: Simulation): number {
   return Math.floor(sim.wallStart + sim.now * SPEED);
 }
 
-export function cutCheckpoint(values: readonly Uint8Array[], index: number, time: number): Checkpoint {
+export function cutCheckpoint(
+  values: readonly Uint8Array[],
+  index: number,
+  time: number,
+  term = 1,
+): Checkpoint {
   const items = values.map((value, i) => ({ key: textCodec.encode(`key ${100 + i}`), value }));
-  const anchor = cursor(1, index);
+  const anchor = cursor(term, index);
   const cutter = new CheckpointCutter({
     header: {
       format: { version: 1, minBytes: 256, targetBytes: 384, maxBytes: 512 },
@@ -148,7 +153,7 @@ export class ModelLog {
   /** Begins a checkpoint, unless one is open or the state machine has stopped. */
   openMarker(): void {
     if (this.marker !== null || this.poison !== null) return;
-    const checkpoint = cutCheckpoint(this.#values, this.points.length + 1, this.groupTime);
+    const checkpoint = cutCheckpoint(this.#values, this.points.length + 1, this.groupTime, this.#term);
     this.marker = this.#append(EntryKind.marker, NO_PAYLOAD, { checkpoint });
   }
 

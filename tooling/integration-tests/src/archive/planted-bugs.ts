@@ -139,6 +139,11 @@ export const BUGS: readonly Bug[] = [
       what: 'A short path joins a history, although only another history has its checkpoint',
       marks: { 'other-owners': '[]' },
     },
+    'copy-fills-gap': {
+      what: "A copy's log fills a gap of the original, although its term is higher than that of the next checkpoint",
+      marks: { 'terms-across-gaps': 'false' },
+      symptom: /does not fill a gap of the original, although it fits/,
+    },
     'log-not-consulted': {
       what: 'A leader does not compare the archive with its own log',
       marks: { 'own-entries': '[]' },

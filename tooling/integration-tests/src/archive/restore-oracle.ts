@@ -270,12 +270,9 @@ async function checkGaps({ history, whole, ranges }: Offer): Promise<void> {
 /** Returns true if the clock was set back in a later gap, so far that the archive cannot rule out a second pass of `time`. */
 function mayRepeatInGap({ logs, ranges }: Offer, time: number): boolean {
   return ranges.some(({ to }, i) => {
-    const next = ranges[i + 1]?.from.index ?? 0;
-    const gap = (logs[0] as ModelLog).points.slice(to.index - 1, next);
-    const start = gap[0]?.entry.stamp ?? Infinity;
-    return (
-      to.time >= time && gap.some(({ entry, calendarTime }) => start - (entry.stamp - calendarTime) <= time)
-    );
+    const gap = (logs[0] as ModelLog).points.slice(to.index - 1, ranges[i + 1]?.from.index ?? 0);
+    const [leadMs = 0, ...later] = gap.map(({ entry, calendarTime }) => entry.stamp - calendarTime);
+    return time <= to.time && later.some((each) => each > leadMs && to.time - (each - leadMs) <= time);
   });
 }
 

@@ -64,6 +64,8 @@ export async function runCopy(cluster: Cluster): Promise<void> {
   await world.sleep(random.between(0, ARCHIVE_EVERY_MS));
   const id = statusOf(cluster.durable[0] as TestNode)?.cluster as ClusterId;
   const fork = Math.max(...cluster.durable.map((node) => statusOf(node)?.log.last ?? 0));
+  const termOf = () => Math.max(...cluster.durable.map((node) => statusOf(node)?.term ?? 0));
+  const term = termOf();
   const hub = memoryHub({ ...world.hosts.time.portsOf(sim.node('network')), hasher });
   const written = new Set<string>();
   const copies = cluster.durable.map((node) => new CopiedNode(world, { ...world.hosts, hub }, node, written));
@@ -92,7 +94,8 @@ export async function runCopy(cluster: Cluster): Promise<void> {
     const warnings = memberOf(cluster.leader)?.archive?.status.warnings ?? [];
     return warnings.some((each) => each.includes('second history')) ? null : 'no leader warns of the copy';
   });
-  if (!fitsIntoGap(world, fork, written)) await auditHistories(world, id, segments());
+  // If the original has begun a new term too, it could have written such a log itself. The promise excludes that case.
+  if (termOf() === term || !fitsIntoGap(world, fork, written)) await auditHistories(world, id, segments());
 }
 
 function forkedSegments(world: World, fork: number, written: ReadonlySet<string>): ForkedSegment[] {
@@ -122,7 +125,7 @@ async function auditFork(
 
 /**
  * Returns true if the copy has archived no checkpoint, and its log ends before every state that the original has archived since the
- * snapshot, by index and by time. The original itself could have written such a log, so the promise excludes this case.
+ * snapshot, by index and by time.
  */
 function fitsIntoGap(world: World, fork: number, written: ReadonlySet<string>): boolean {
   const checkpoints = [...world.archive.objects.keys()].flatMap((key) => {
