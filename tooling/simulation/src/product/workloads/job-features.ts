@@ -59,6 +59,8 @@ class JobFeatures implements RunningWorkload {
   #endings: string[] | null = null;
   /** The event reader of each host. It resumes from its last position after a restart. */
   readonly #readers = new Map<string, { after: number; readonly endings: string[] }>();
+  /** The slow jobs of which an attempt ended within the time limit, because its signal aborted for another reason. */
+  readonly #cutShort = new Set<string>();
   readonly #awaiting = new Set<{ readonly app: App }>();
 
   constructor(cluster: Cluster) {
@@ -111,11 +113,14 @@ class JobFeatures implements RunningWorkload {
 
   async #run(app: App, job: Job<Kind>): Promise<string> {
     if (job.value === 'fatal') throw new UnrecoverableError('fatal');
-    if (job.value === 'slow' && job.failures === 0) await app.sleep(2 * OPTIONS.timeLimitMs, job.signal);
+    const { sim } = this.#cluster.world;
+    const [startedAt, isSlow] = [sim.now, job.value === 'slow' && job.failures === 0];
+    if (isSlow) await app.sleep(2 * OPTIONS.timeLimitMs, job.signal);
     for (let step = 1; step <= PROGRESS_STEPS; step++) {
       void job.progress(job.id);
       await app.sleep(40);
     }
+    if (isSlow && sim.now - startedAt < OPTIONS.timeLimitMs) this.#cutShort.add(job.id);
     return job.id;
   }
 
@@ -214,7 +219,7 @@ class JobFeatures implements RunningWorkload {
     const job = this.#jobs.get(id) as Logged;
     if (state !== 'cancelled' && (state === 'dead') !== (job.kind === 'fatal'))
       this.#fail(`the ${job.kind} job ${id} is ${state}`);
-    if (state === 'completed' && job.kind === 'slow' && !job.hasTimedOut)
+    if (state === 'completed' && job.kind === 'slow' && !job.hasTimedOut && !this.#cutShort.has(id))
       this.#fail(`job ${id} completed after its time limit`);
     this.#cluster.world.count(`${state} job`);
     this.#endings?.push(`${state} ${id}`);
