@@ -1,5 +1,5 @@
 /** Checks restores by time against the true clock, which no node knows. */
-import type { ArchivedHistory, LogPoint } from '@smalti/backup';
+import type { ArchivedHistory, LogPoint, RestorableRange } from '@smalti/backup';
 import type { SmaltiError } from '@smalti/core';
 import { NEVER_ABORTED } from './backups.ts';
 import type { Cluster } from './cluster.ts';
@@ -18,7 +18,7 @@ export interface DatedEntry extends LogPoint {
 
 /**
  * Asks for the times of rightly dated entries. Each must select its entry, and none that was written later. It may be refused only if a
- * wrong clock has shown it too. Returns the times that were accepted.
+ * wrong clock has shown it too, or if a gap hides whether it has. Returns the times that were accepted.
  */
 export async function checkTimes({ world, dates }: Cluster, history: ArchivedHistory): Promise<number[]> {
   const ranges = history.ranges();
@@ -49,11 +49,29 @@ export async function checkTimes({ world, dates }: Cluster, history: ArchivedHis
             each.index < index && each.time > time - MAX_WRONG_RUN_MS && each.time > each.appliedAt + 1,
         ) ||
         later.some((each) => each.index >= next && each.time <= time && each.time > time - MAX_WRONG_RUN_MS);
-      if (!isShownTwice) fail('is refused as ambiguous, although no wrong clock has shown it');
+      if (!isShownTwice && !mayRepeatInGap(dates, ranges, time))
+        fail('is refused as ambiguous, although no wrong clock has shown it');
       if (!points.some(isRight)) fail('is refused without naming that entry');
       world.count('ambiguous time');
     }
   }
   world.count('restore by time', accepted.length);
   return accepted;
+}
+
+/** Returns true if the clock was set back in a later gap, by more than lies between `time` and that gap. */
+function mayRepeatInGap(
+  dates: readonly DatedEntry[],
+  ranges: readonly RestorableRange[],
+  time: number,
+): boolean {
+  return ranges.some(({ to }, i) => {
+    const end = ranges[i + 1]?.from.index ?? 0;
+    const gap = dates.filter(({ index }) => to.index <= index && index <= end);
+    const backMs = gap.slice(1).reduce((sum, each, at) => {
+      const before = gap[at] as DatedEntry;
+      return sum + Math.max(0, each.appliedAt - each.time - (before.appliedAt - before.time));
+    }, 0);
+    return backMs > MAX_DELAY_MS && time <= to.time && to.time - backMs <= time;
+  });
 }
