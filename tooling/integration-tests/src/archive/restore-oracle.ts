@@ -47,7 +47,7 @@ export class RestoreOracle {
   readonly ended = new Set<ModelLog>();
   /** The points just before a large drop in size. */
   readonly beforeDrops = new Set<Point>();
-  readonly counts = { restores: 0, histories: 0, deletedSegments: 0, deletedManifests: 0 };
+  readonly counts = { restores: 0, histories: 0, writers: 0, deletedSegments: 0, deletedManifests: 0 };
   /** The points that the last audit found on offer. */
   offered: ReadonlySet<Point> = new Set();
   readonly #sim: Simulation;
@@ -60,6 +60,10 @@ export class RestoreOracle {
   readonly #promised = new Map<Point, { readonly until: number; readonly reason: string }>();
   /** The log that has written each segment and manifest that belongs to no other log. */
   readonly #owners = new Map<string, ModelLog>();
+  /** The highest index up to which each log has deleted a segment of its own. */
+  readonly #sweptTo = new Map<ModelLog, number>();
+  /** The logs that have archived a state that no other log has. */
+  readonly #writers = new Set<ModelLog>();
   /** When each root's manifest was last written. */
   readonly #storedAt = new Map<string, number>();
   /** The checkpoints that were downloaded since the last deletion in their generation. */
@@ -85,12 +89,19 @@ export class RestoreOracle {
     if (index === undefined) return;
     if (this.#archive.objects.has(key)) {
       this.#owners.set(key, writer);
+      const isOwn = (other: ModelLog) =>
+        other !== writer && other.at(Number(index)) !== writer.at(Number(index));
+      if (this.logs.some(isOwn)) this.counts.writers = this.#writers.add(writer).size;
       if (root !== undefined) this.#storedAt.set(root, trueTimeOf(this.#sim));
       return;
     }
     this.counts[root === undefined ? 'deletedSegments' : 'deletedManifests'] += 1;
     const owner = this.#owners.get(key) ?? writer;
-    if (owner.at(Number(index)) !== writer.at(Number(index)))
+    // A sweep deletes in any order, and what it leaves for a moment belongs to no history any more.
+    const sweptTo = this.#sweptTo.get(owner) ?? 0;
+    if (root === undefined && owner === writer) this.#sweptTo.set(owner, Math.max(sweptTo, Number(index)));
+    const isExpired = root === undefined && Number(index) < sweptTo;
+    if (!isExpired && owner.at(Number(index)) !== writer.at(Number(index)))
       this.problems.add(`another history is deleted: ${writer.name} has deleted ${key}`);
   }
 
@@ -155,14 +166,15 @@ export class RestoreOracle {
       if (error.details?.points === undefined) throw error;
       return null;
     });
-    if (point === null && (!isPlain || mayRepeatInGap(offer, time))) return;
+    if (point === null && (!isPlain || mayRepeatInGap(offer, this.logs, time))) return;
     const index = await this.#restore(offer, { time });
     const found = points[index - 1] as Point;
     // The archive may end before further entries with the same stamp.
     const isEnd = found.calendarTime === time && offer.ranges.some(({ to }) => to.index === index);
     // If the archive ends before the clock was set back, nothing in it shows that the time comes again.
     const { end } = offer.history;
-    const isRightKnown = right !== undefined && (right.entry.index <= end.index || end.time < time);
+    const isRightKnown =
+      right !== undefined && (right.entry.index <= end.index || end.time < time) && !isHidden(offer, right);
     const expected = !isRightKnown || point?.skipped.length ? passes : [right];
     if (!expected.includes(found) && !isEnd)
       throw new Error(
@@ -267,13 +279,39 @@ async function checkGaps({ history, whole, ranges }: Offer): Promise<void> {
   }
 }
 
-/** Returns true if the clock was set back in a later gap, so far that the archive cannot rule out a second pass of `time`. */
-function mayRepeatInGap({ logs, ranges }: Offer, time: number): boolean {
+/**
+ * Returns true if the clock was set back in a later gap, so far that the archive cannot rule out a second pass of `time`. After the last
+ * range, that may be the clock of any log, because a path without a checkpoint can fit every history.
+ */
+function mayRepeatInGap(
+  { history, logs, ranges }: Offer,
+  allLogs: readonly ModelLog[],
+  time: number,
+): boolean {
+  const own = logs[0] as ModelLog;
   return ranges.some(({ to }, i) => {
-    const gap = (logs[0] as ModelLog).points.slice(to.index - 1, ranges[i + 1]?.from.index ?? 0);
-    const [leadMs = 0, ...later] = gap.map(({ entry, calendarTime }) => entry.stamp - calendarTime);
-    return time <= to.time && later.some((each) => each > leadMs && to.time - (each - leadMs) <= time);
+    const next = ranges[i + 1]?.from;
+    const gap = (next ? [own] : allLogs).flatMap(({ points }) =>
+      points.slice(to.index, (next ?? history.end).index),
+    );
+    const leadMs = leadOf(own.at(to.index) as Point);
+    return (
+      time <= to.time && gap.map(leadOf).some((each) => each > leadMs && to.time - (each - leadMs) <= time)
+    );
   });
+}
+
+/** Returns true if the point lies in a gap with a larger lead at both ends. Nothing then shows that the clock was right in between. */
+function isHidden({ logs, ranges }: Offer, point: Point): boolean {
+  const { index } = point.entry;
+  const after = ranges.findIndex(({ to }) => to.index >= index);
+  const ends = [ranges[after - 1]?.to.index, ranges[after]?.from.index];
+  const isLarger = (end?: number) => end !== undefined && leadOf(logs[0]?.at(end) as Point) > leadOf(point);
+  return index < (ends[1] ?? 0) && ends.every(isLarger);
+}
+
+function leadOf({ entry, calendarTime }: Point): number {
+  return entry.stamp - calendarTime;
 }
 
 /** Checks that a restored log ends with nothing but skips, and skips every command whose skip is on offer. */

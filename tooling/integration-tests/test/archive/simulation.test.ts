@@ -25,8 +25,8 @@ describe('ten days of backups, with store faults, leader changes, wrong clocks a
       expect(problems).toEqual([]);
       expect(counts.restores).toBeGreaterThan(100);
       expect(Math.min(counts.deletedSegments, counts.deletedManifests)).toBeGreaterThan(0);
-      // Even seeds have a second writer.
-      expect(Math.min(counts.histories, 2)).toBe(seed % 2 === 0 ? 2 : 1);
+      // Even seeds have a copy, but an outage can keep one of the two clusters from writing.
+      expect(Math.min(counts.histories, 2)).toBe(Math.max(counts.writers, 1));
     },
   );
 
