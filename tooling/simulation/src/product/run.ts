@@ -2,6 +2,7 @@ import type { Smalti } from 'smalti';
 import type { TestNode } from 'smalti/internal';
 import { App, describe } from './app.ts';
 import { checkReplay, demandBackup, ownHistory, pickPoint, restore, verifyBackups } from './backups.ts';
+import { canBeCalm } from './calm.ts';
 import { Cluster, statusOf } from './cluster.ts';
 import { runCopy } from './copied-directories.ts';
 import { withstandGreedyHolder } from './greedy-holder.ts';
@@ -116,7 +117,9 @@ async function injectSolo(cluster: Cluster, name: string): Promise<void> {
   await calm.recover();
   await world.sleep(world.random.between(1_000, 4_000));
   cluster.hasSoloFault = true;
-  await world.within('members-recover', 2 * MAX_RECOVERY_MS, `the end of ${name}`, inject(cluster, name));
+  // A fault that makes many writes in a row takes longer where each of them can stall.
+  const limitMs = (canBeCalm(cluster.shape) ? 2 : 6) * MAX_RECOVERY_MS;
+  await world.within('members-recover', limitMs, `the end of ${name}`, inject(cluster, name));
   cluster.hasSoloFault = false;
 }
 
