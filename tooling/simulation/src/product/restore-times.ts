@@ -18,7 +18,7 @@ export interface DatedEntry extends LogPoint {
 
 /**
  * Asks for the times of rightly dated entries. Each must select its entry, and none that was written later. It may be refused only if a
- * wrong clock has shown it too, or if a gap hides whether it has. Returns the times that were accepted.
+ * wrong clock has shown it too, or if the archive cannot rule that out. Returns the times that were accepted.
  */
 export async function checkTimes({ world, dates }: Cluster, history: ArchivedHistory): Promise<number[]> {
   const ranges = history.ranges();
@@ -49,7 +49,11 @@ export async function checkTimes({ world, dates }: Cluster, history: ArchivedHis
             each.index < index && each.time > time - MAX_WRONG_RUN_MS && each.time > each.appliedAt + 1,
         ) ||
         later.some((each) => each.index >= next && each.time <= time && each.time > time - MAX_WRONG_RUN_MS);
-      if (!isShownTwice && !mayRepeatInGap(dates, ranges, time))
+      if (
+        !isShownTwice &&
+        !mayRepeatInGap(dates, ranges, time) &&
+        !(await looksLikeOutage(history, later, time))
+      )
         fail('is refused as ambiguous, although no wrong clock has shown it');
       if (!points.some(isRight)) fail('is refused without naming that entry');
       world.count('ambiguous time');
@@ -74,4 +78,25 @@ function mayRepeatInGap(
     }, 0);
     return backMs > MAX_DELAY_MS && time <= to.time && to.time - backMs <= time;
   });
+}
+
+/** Returns true if a stale clock was corrected over `time` in a later term. An outage after a clock that was ahead leaves the same log. */
+async function looksLikeOutage(
+  history: ArchivedHistory,
+  later: readonly DatedEntry[],
+  time: number,
+): Promise<boolean> {
+  const terms = new Map<number, number>();
+  for await (const { entries } of history.log(NEVER_ABORTED, () => {}))
+    for (const { index, term } of entries) terms.set(index, term);
+  let stale: DatedEntry | undefined;
+  for (const each of later) {
+    if (each.time < time) stale ??= each;
+    else if (stale !== undefined) {
+      const term = terms.get(each.index);
+      if (term === undefined || term !== terms.get(stale.index)) return true;
+      stale = undefined;
+    }
+  }
+  return false;
 }
