@@ -215,7 +215,7 @@ export const BUGS: readonly Bug[] = [
   ...foundBy(restores, /a point of the last day is lost/, {
     'last-day-not-kept': {
       what: 'Retention deletes generations of the last 24 hours',
-      seed: 2,
+      seed: 5,
       marks: { 'last-day': '[]' },
     },
     'log-starts-late': {
