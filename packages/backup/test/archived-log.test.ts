@@ -469,6 +469,25 @@ describe('a copy that has uploaded only its log', () => {
     await expected();
   });
 
+  it('does not fill that gap either if it has stopped before the original archives its next checkpoint', async () => {
+    const original = await established();
+    await original.backUp();
+    const copy = original.copy();
+    copy.restart();
+    copy.write(2);
+    const { manifest, parts } = copy.checkpoints.at(-1) as Checkpoint;
+    const evidence = { log: copy, remembered: [], readBarrier: async () => {} };
+    await copy.uploader.upload({ manifest, parts: partsIn(parts), signal, evidence });
+    await copy.uploadLog();
+    original.write(9);
+    original.checkpoint();
+    original.compact();
+    await original.backUp();
+    const [ofOriginal, ofCopy] = (await historiesOf(original)) as [ArchivedHistory, ArchivedHistory];
+    expect(await restored(original, ofOriginal, { index: 17 })).toBeNull();
+    expect(await restored(copy, ofCopy, null)).toBe(17);
+  });
+
   it('is noticed by an idle leader, unlike the late segment of its predecessor', async () => {
     const predecessor = await established();
     const leader = predecessor.copy();

@@ -4,6 +4,7 @@
  */
 import type { ClusterId } from '@smalti/core';
 import type { ArchiveClient } from './archive-client.ts';
+import { type Comparison, compareAcrossGaps, compareOverlaps } from './comparisons.ts';
 import { type HistoryRecord, readRecords } from './history-record.ts';
 import { type ArchivedCheckpoint, type Generation, listGenerations } from './layout.ts';
 import {
@@ -15,7 +16,6 @@ import {
   type Segment,
   shortName,
 } from './log-layout.ts';
-import { type Comparison, compareAcrossGaps, compareOverlaps } from './overlaps.ts';
 
 /** A position in a log, and its group time. */
 export interface LogPoint {
@@ -59,10 +59,10 @@ export async function listCluster(
   const checkpoints = generations.flatMap((each) => each.checkpoints).sort(byIndex);
   const paths = pathsOf(segments);
   const known = earlier?.comparisons ?? [];
-  const comparisons = await compareOverlaps(client, segments, paths, known, signal);
-  // Gaps are common, so they are read only once a record shows a second history.
-  if (/* mark: terms-across-gaps */ records.some(({ foreign }) => foreign.length > 0))
-    comparisons.push(...(await compareAcrossGaps(client, paths, checkpoints, known, signal)));
+  const comparisons = [
+    ...(await compareOverlaps(client, segments, paths, known, signal)),
+    ...(await compareAcrossGaps(client, paths, checkpoints, known, signal)),
+  ];
   return { generations, checkpoints, segments, paths, comparisons, recordKeys, records };
 }
 

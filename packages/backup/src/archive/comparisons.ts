@@ -5,7 +5,7 @@ import { endsOf, type Path, type Segment, shortName } from './log-layout.ts';
 import { readManifestObject } from './objects.ts';
 import { readSegment } from './segment.ts';
 
-/** Only the newest overlaps are read. By the time of the older ones, checkpoints and records show a fork. */
+/** Only the newest overlaps and gaps are read. By the time of the older ones, checkpoints and records show a fork. */
 const MAX_COMPARISONS = 16;
 
 /** The result of reading the last segment of a path, and another segment or a checkpoint. */
@@ -70,11 +70,9 @@ export async function compareAcrossGaps(
   signal: AbortSignal,
 ): Promise<Comparison[]> {
   const comparisons: Comparison[] = [];
-  const pairs = paths.flatMap((path) => {
-    const { tip } = endsOf(path);
-    const isContinued = paths
-      .map(endsOf)
-      .some((other) => other.head.first <= tip.last && tip.last < other.tip.last);
+  const ends = paths.map(endsOf);
+  const pairs = ends.flatMap(({ tip }) => {
+    const isContinued = ends.some((other) => other.head.first <= tip.last && tip.last < other.tip.last);
     const next = checkpoints.find(({ index }) => index > tip.last);
     return isContinued || next === undefined ? [] : [[tip, next] as const];
   });
@@ -85,7 +83,10 @@ export async function compareAcrossGaps(
     const last = (await readSegment(client, tip, signal).catch(nullIfUnreadable))?.at(-1);
     const object = await readManifestObject(client, next, signal).catch(nullIfUnreadable);
     if (last !== undefined && object !== null)
-      comparisons.push({ ids, differs: last.term > object.manifest.anchor.term });
+      comparisons.push({
+        ids,
+        differs: /* mark: terms-across-gaps */ last.term > object.manifest.anchor.term,
+      });
   });
   return comparisons;
 }
