@@ -100,9 +100,21 @@ export class RestoreOracle {
     // A sweep deletes in any order, and what it leaves for a moment belongs to no history any more.
     const sweptTo = this.#sweptTo.get(owner) ?? 0;
     if (root === undefined && owner === writer) this.#sweptTo.set(owner, Math.max(sweptTo, Number(index)));
-    const isExpired = root === undefined && Number(index) < sweptTo;
+    const isExpired =
+      root === undefined && Number(index) < sweptTo && !this.#isAroundDrop(owner, Number(index));
     if (!isExpired && owner.at(Number(index)) !== writer.at(Number(index)))
       this.problems.add(`another history is deleted: ${writer.name} has deleted ${key}`);
+  }
+
+  /** Returns true if no checkpoint lies between an index and a promised state before a drop in size. A sweep passes over such segments. */
+  #isAroundDrop(log: ModelLog, index: number): boolean {
+    return [...this.beforeDrops].some((point) => {
+      const at = point.entry.index;
+      if (log.at(at) !== point || (this.#promised.get(point)?.until ?? 0) <= trueTimeOf(this.#sim))
+        return false;
+      const between = log.points.slice(Math.min(at, index - 1), Math.max(at, index - 1));
+      return between.every(({ checkpoint }) => !checkpoint);
+    });
   }
 
   /**
@@ -174,7 +186,9 @@ export class RestoreOracle {
     // If the archive ends before the clock was set back, nothing in it shows that the time comes again.
     const { end } = offer.history;
     const isRightKnown =
-      right !== undefined && (right.entry.index <= end.index || end.time < time) && !isHidden(offer, right);
+      right !== undefined &&
+      (right.entry.index <= end.index || end.time < time) &&
+      !isHidden(offer, right, time);
     const expected = !isRightKnown || point?.skipped.length ? passes : [right];
     if (!expected.includes(found) && !isEnd)
       throw new Error(
@@ -301,13 +315,19 @@ function mayRepeatInGap(
   });
 }
 
-/** Returns true if the point lies in a gap with a larger lead at both ends. Nothing then shows that the clock was right in between. */
-function isHidden({ logs, ranges }: Offer, point: Point): boolean {
+/**
+ * Returns true if the point lies in a gap with a larger lead at both ends, and `time` is later than those ends suggest. Nothing then shows
+ * that the clock was right in between.
+ */
+function isHidden({ logs, ranges }: Offer, point: Point, time: number): boolean {
   const { index } = point.entry;
   const after = ranges.findIndex(({ to }) => to.index >= index);
-  const ends = [ranges[after - 1]?.to.index, ranges[after]?.from.index];
-  const isLarger = (end?: number) => end !== undefined && leadOf(logs[0]?.at(end) as Point) > leadOf(point);
-  return index < (ends[1] ?? 0) && ends.every(isLarger);
+  const [start, end] = [ranges[after - 1]?.to, ranges[after]?.from].map(
+    (each) => each && logs[0]?.at(each.index),
+  );
+  if (!start || !end || index >= end.entry.index) return false;
+  const leadMs = Math.min(leadOf(start), leadOf(end));
+  return leadMs > leadOf(point) && time >= end.entry.stamp - leadMs;
 }
 
 function leadOf({ entry, calendarTime }: Point): number {

@@ -27,6 +27,7 @@ describe('ten days of backups, with store faults, leader changes, wrong clocks a
       expect(Math.min(counts.deletedSegments, counts.deletedManifests)).toBeGreaterThan(0);
       // Even seeds have a copy, but an outage can keep one of the two clusters from writing.
       expect(Math.min(counts.histories, 2)).toBe(Math.max(counts.writers, 1));
+      if (seed === 30) expect(counts.writers).toBe(2);
     },
   );
 

@@ -317,12 +317,12 @@ export class Cluster {
   #observerOf(): (entry: Entry) => void {
     let [lastIndex, isFirst] = [0, false];
     return (entry) => {
-      const { index, time, command, result } = entry;
+      const { index, time, leadMs = 0, command, result } = entry;
       // An entry can have several commands.
       if (index !== lastIndex) [lastIndex, isFirst] = [index, index > this.#lastObserved];
       if (!isFirst) return;
       if (this.shape.hasArchive && index > this.#lastObserved)
-        this.dates.push({ index, time: time - (entry.leadMs ?? 0), appliedAt: this.world.wallNow });
+        this.dates.push({ index, time: time - leadMs, leadMs, appliedAt: this.world.wallNow });
       this.#lastObserved = index;
       if (command !== undefined && this.world.plan.restores)
         this.results.set(index, [...(this.results.get(index) ?? [time]), structuredClone(result)]);

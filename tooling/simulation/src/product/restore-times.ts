@@ -14,6 +14,8 @@ const SAMPLES = 12;
 export interface DatedEntry extends LogPoint {
   /** The true time at which a node first applied the entry. */
   readonly appliedAt: number;
+  /** How far group time was ahead of calendar time. */
+  readonly leadMs: number;
 }
 
 /**
@@ -63,7 +65,7 @@ export async function checkTimes({ world, dates }: Cluster, history: ArchivedHis
   return accepted;
 }
 
-/** Returns true if the clock was set back in a later gap, by more than lies between `time` and that gap. */
+/** Returns true if the lead grew across a later gap, by more than lies between `time` and that gap. */
 function mayRepeatInGap(
   dates: readonly DatedEntry[],
   ranges: readonly RestorableRange[],
@@ -71,12 +73,9 @@ function mayRepeatInGap(
 ): boolean {
   return ranges.some(({ to }, i) => {
     const end = ranges[i + 1]?.from.index ?? 0;
-    const gap = dates.filter(({ index }) => to.index <= index && index <= end);
-    const backMs = gap.slice(1).reduce((sum, each, at) => {
-      const before = gap[at] as DatedEntry;
-      return sum + Math.max(0, each.appliedAt - each.time - (before.appliedAt - before.time));
-    }, 0);
-    return backMs > MAX_DELAY_MS && time <= to.time && to.time - backMs <= time;
+    const leadAt = (at: number): number => dates.findLast(({ index }) => index <= at)?.leadMs ?? 0;
+    const backMs = leadAt(end) - leadAt(to.index);
+    return end > to.index && backMs > 0 && time <= to.time && to.time - backMs <= time;
   });
 }
 

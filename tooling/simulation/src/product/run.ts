@@ -117,8 +117,8 @@ async function injectSolo(cluster: Cluster, name: string): Promise<void> {
   await calm.recover();
   await world.sleep(world.random.between(1_000, 4_000));
   cluster.hasSoloFault = true;
-  // A fault that makes many writes in a row takes longer where each of them can stall.
-  const limitMs = (canBeCalm(cluster.shape) ? 2 : 6) * MAX_RECOVERY_MS;
+  // The expiry of a session takes many writes in a row, and so lasts longer where each of them can stall.
+  const limitMs = (name === 'session-expiry' && !canBeCalm(cluster.shape) ? 6 : 2) * MAX_RECOVERY_MS;
   await world.within('members-recover', limitMs, `the end of ${name}`, inject(cluster, name));
   cluster.hasSoloFault = false;
 }

@@ -59,7 +59,7 @@ class JobFeatures implements RunningWorkload {
   #endings: string[] | null = null;
   /** The event reader of each host. It resumes from its last position after a restart. */
   readonly #readers = new Map<string, { after: number; readonly endings: string[] }>();
-  /** The slow jobs of which an attempt ended within the time limit, because its signal aborted for another reason. */
+  /** The slow jobs whose latest attempt ended within the time limit, because its signal aborted for another reason. */
   readonly #cutShort = new Set<string>();
   readonly #awaiting = new Set<{ readonly app: App }>();
 
@@ -203,6 +203,7 @@ class JobFeatures implements RunningWorkload {
     if (waiting.some(({ priority }) => priority < job.priority))
       this.#cluster.world.count('start by priority');
     job.state = 'started';
+    this.#cutShort.delete(id);
     const ofKey = live.filter(({ key, state }) => key !== '' && state === 'started').length;
     if (ofKey > KEY_CONCURRENCY) this.#fail('a key exceeded its concurrency');
     if (ofKey === KEY_CONCURRENCY) this.#cluster.world.count('saturated key');
