@@ -195,6 +195,8 @@ export interface Core {
     asked: { round: number; at: number; index: Index; stamp: number; reads: WaitingRead[] } | null;
     /** Follower only: the unanswered ReadIndex requests, with the time of each. */
     remote: Map<number, number>;
+    /** Follower only: true if the leader's last ReadIndex reply took longer than an election timeout. */
+    isSlow: boolean;
   };
   freshness: Freshness;
   /** Leader only. */
@@ -294,7 +296,7 @@ export function newCore(options: EngineOptions, recovered: Recovered, now: numbe
     round: 0,
     memo: null,
     tickets: 0,
-    reads: { waiting: [], asked: null, remote: new Map() },
+    reads: { waiting: [], asked: null, remote: new Map(), isSlow: false },
     freshness: newFreshness(),
     lease: null,
     leaseEndedIn: 0 as Term,

@@ -30,7 +30,7 @@ import {
   voidWrites,
 } from './persistence.ts';
 import { quorumValue } from './quorum.ts';
-import { expireReads, handleRead, startRound } from './reads.ts';
+import { expireReads, handleRead, replyTimeoutMs, startRound } from './reads.ts';
 import { change, notifyRemoved, settleConfiguration } from './reconfiguration.ts';
 import {
   beatOrRest,
@@ -106,7 +106,7 @@ export class Engine {
       const remote = core.reads.remote.values().next().value;
       return remote === undefined
         ? core.electionAt
-        : Math.min(core.electionAt, remote + options.electionMinMs);
+        : Math.min(core.electionAt, remote + replyTimeoutMs(core));
     }
     const oldest = core.disk.pending[0];
     const stall = oldest === undefined ? Number.POSITIVE_INFINITY : oldest.at + options.diskStallMs;

@@ -11,6 +11,9 @@ import { hasQuorum } from './quorum.ts';
  * on. One round is in flight at a time, and reads that arrive meanwhile share the next round.
  */
 
+/** The number of election timeouts for which a follower waits for the ReadIndex reply of a slow leader. */
+const SLOW_REPLY_TIMEOUTS = 5;
+
 /** Handles a read that was requested on this node. */
 export function handleRead(core: Core, id: number): void {
   if (core.role === 'leader') {
@@ -31,7 +34,9 @@ export function handleReadIndex(core: Core, from: MemberKey, message: ReadIndex)
 
 export function handleReadIndexReply(core: Core, from: MemberKey, message: ReadIndexReply): void {
   const asked = core.reads.remote.get(message.id);
-  if (from !== core.leader || asked === undefined) return;
+  if (from !== core.leader) return;
+  core.reads.isSlow = asked === undefined || core.now >= asked + core.options.electionMinMs;
+  if (asked === undefined) return;
   noteFresh(core, asked, message.index);
   // The reply also covers earlier requests, because the answered request may have replaced them in the send queue.
   for (const id of core.reads.remote.keys()) {
@@ -91,7 +96,7 @@ export function forgetReads(core: Core): void {
   const { self } = core.options;
   const lost = [...reads.waiting, ...(reads.asked?.reads ?? [])].filter((read) => read.from === self);
   const ids = [...lost.map((read) => read.id), ...reads.remote.keys()];
-  core.reads = { waiting: [], asked: null, remote: new Map() };
+  core.reads = { waiting: [], asked: null, remote: new Map(), isSlow: false };
   for (const id of ids) core.effects.push({ type: 'read-failed', id });
 }
 
@@ -112,10 +117,18 @@ export function forgetRemoteReads(core: Core): void {
   core.reads.remote.clear();
 }
 
-/** Fails the reads that the leader has not answered within an election timeout. They can be retried. */
+/**
+ * Returns how long a follower waits for a ReadIndex reply. A leader holds a read until a due tick is committed, which can take longer than
+ * an election timeout. With a fixed timeout, every retry would then expire before its reply.
+ */
+export function replyTimeoutMs({ reads, options }: Core): number {
+  return (reads.isSlow ? SLOW_REPLY_TIMEOUTS : 1) * options.electionMinMs;
+}
+
+/** Fails the reads that the leader has not answered in time. They can be retried. */
 export function expireReads(core: Core): void {
   for (const [id, at] of core.reads.remote) {
-    if (core.now < at + core.options.electionMinMs) break;
+    if (core.now < at + replyTimeoutMs(core)) break;
     core.reads.remote.delete(id);
     core.effects.push({ type: 'read-failed', id });
   }

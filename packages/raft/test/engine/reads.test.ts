@@ -151,6 +151,21 @@ describe('strong reads (Raft §8, Thesis §6.4)', () => {
     expect([ready.get(early)?.index, ready.get(late)?.index]).toEqual([3, 4]);
   });
 
+  it('of a follower succeed at a retry if every reply takes longer than an election timeout', () => {
+    const cluster = led();
+    const { ready, failed } = cluster.node('b');
+    const readFor = (replyMs) => {
+      cluster.fate = (_from, _to, { type }) => [type === 'read-index-reply' ? replyMs : 1];
+      const id = cluster.read('b');
+      cluster.run(3 * TIMING.electionMinMs);
+      return ready.has(id) ? 'ready' : failed.has(id) && 'failed';
+    };
+    const slowMs = 2 * TIMING.electionMinMs;
+    expect([slowMs, slowMs, slowMs].map(readFor)).toEqual(['failed', 'ready', 'ready']);
+    // A prompt reply restores the short timeout, after which a lost request is sent again.
+    expect([1, slowMs].map(readFor)).toEqual(['ready', 'failed']);
+  });
+
   it('of a follower fail when its bond to the leader ends, and after an election timeout of silence', () => {
     const cluster = led();
     cluster.cut('b', 'a');

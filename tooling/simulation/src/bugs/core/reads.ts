@@ -87,6 +87,14 @@ export const READS: readonly Bug[] = [
       },
     },
   ),
+  ...foundBy('packages/raft/test/engine/reads.test.ts', /succeed at a retry if every reply takes longer/, {
+    'slow-replies-starve-reads': {
+      what: 'A follower gives up on each read before the reply of a slow leader arrives',
+      file: 'packages/raft/src/engine/reads.ts',
+      find: 'reads.isSlow ? SLOW_REPLY_TIMEOUTS : 1',
+      replace: 'reads.isSlow ? SLOW_REPLY_TIMEOUTS ** 0 : 1',
+    },
+  }),
   ...foundBy(
     'packages/raft/test/engine/group-time.test.ts',
     /is correct with one wrong clock, that of the leader/,
