@@ -184,6 +184,14 @@ export {
   type PluginDescriptor,
   PluginMismatch,
 } from './plugin/descriptor.ts';
+export {
+  checkedCodec,
+  isBytes,
+  isThenable,
+  missingMethod,
+  synchronous,
+  wrongResult,
+} from './plugin/returned-values.ts';
 export type { Clock, Pacer, Scheduler, Timer } from './ports/clock.ts';
 export type { CompressionCodec, Compressor, CompressorCallback } from './ports/compressor.ts';
 export {

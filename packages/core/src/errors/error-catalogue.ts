@@ -190,8 +190,8 @@ export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorWords>> = {
   PLUGIN_MISMATCH: {
     about: 'starting',
     meaning:
-      'A plugin was written for another version of its contract, or lacks a capability that an option needs.',
-    advice: 'Upgrade the package that the message names.',
+      'A plugin was written for another version of its contract, lacks a capability that an option needs, or returned a value that the contract does not allow.',
+    advice: 'Upgrade the package that the message names, or correct the method that it names.',
   },
   ALREADY_BORN: {
     about: 'starting',
