@@ -14,7 +14,7 @@ describe('the checks of returned values', () => {
     );
   });
 
-  it.each([
+  it.each<[object, string]>([
     [{ encode: () => 'secret' }, 'results.encode of bank returned a string, but must return a Uint8Array'],
     [{ encode: () => new ArrayBuffer(1) }, 'results.encode of bank returned an instance of ArrayBuffer'],
     [{ encode: async () => new Uint8Array(1) }, 'results.encode of bank returned a promise'],

@@ -154,7 +154,7 @@ describe('strong reads (Raft §8, Thesis §6.4)', () => {
   it('of a follower succeed at a retry if every reply takes longer than an election timeout', () => {
     const cluster = led();
     const { ready, failed } = cluster.node('b');
-    const readFor = (replyMs) => {
+    const readFor = (replyMs: number) => {
       cluster.fate = (_from, _to, { type }) => [type === 'read-index-reply' ? replyMs : 1];
       const id = cluster.read('b');
       cluster.run(3 * TIMING.electionMinMs);
