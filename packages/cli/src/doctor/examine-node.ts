@@ -108,9 +108,7 @@ async function examineDirectory(
       if (report !== null) groups.push(withRecordedMachine(report, directory));
     }
   } finally {
-    for (const store of [checkpoints?.store, log])
-      if (store != null) await called((closed) => store.close(closed));
-    await stores.release();
+    await closeAll(checkpoints?.store, log).finally(() => stores.release());
   }
   const node = owner?.node ?? checkpoints?.owner.node ?? null;
   return {
@@ -121,8 +119,12 @@ async function examineDirectory(
     checkpoints: checkpoints?.reports ?? [],
     successor,
     space,
-    findings,
+    findings: findings.map((each) => ({ ...each, message: stores.withOriginalPaths(each.message) })),
   };
+}
+
+async function closeAll(...stores: readonly (Pick<LogStore, 'close'> | null | undefined)[]): Promise<void> {
+  for (const store of stores) if (store != null) await called((closed) => store.close(closed));
 }
 
 function givenUp(directory: string, { cluster, data }: Successor): Finding {

@@ -1,5 +1,5 @@
 import { lstat, readdir } from 'node:fs/promises';
-import { join, relative } from 'node:path';
+import { join, relative, sep } from 'node:path';
 import { CHECKPOINTS } from '@smalti/node/internal';
 import { LOG_FILES } from '../start/fresh.ts';
 
@@ -29,6 +29,6 @@ export async function spaceOf(directory: string): Promise<Space> {
 }
 
 function kindOf(folder: string, name: string): keyof Space {
-  if (folder === CHECKPOINTS) return 'checkpoints';
+  if (folder.split(sep)[0] === CHECKPOINTS) return 'checkpoints';
   return folder === '' && LOG_FILES.test(name) ? 'log' : 'other';
 }

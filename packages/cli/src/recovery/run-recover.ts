@@ -41,7 +41,7 @@ export async function runRecover(
     await refuseUsed(into.data);
   }
   const successor = await successorOf(data);
-  const old = await SurvivingNode.open({ ...settings, keyComments: comments }, keys);
+  const old = await SurvivingNode.open({ ...settings, keyComments: comments, isDryRun: into === null }, keys);
   try {
     const remains = await findRemains(old, nodeHasher);
     const call = () => callMembers(remains, old.identity, settings.network, keys);

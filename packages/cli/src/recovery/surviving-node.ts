@@ -15,13 +15,14 @@ import {
   type GroupNaming,
   groupsNamed,
   NodePlugins,
+  refuseHeld,
 } from '@smalti/node/internal';
 import { nodePlatform } from '@smalti/platform-node';
 import type { GroupStores } from '@smalti/raft';
 import { called } from '../backup/index.ts';
 import type { OfflineSettings } from '../settings/index.ts';
 
-/** The data directory of a stopped node, opened read-only and locked against other processes. */
+/** The data directory of a stopped node, opened read-only. Except in a dry run, it is locked against other processes. */
 export class SurvivingNode implements GroupStores {
   readonly log: GroupLog;
   readonly checkpoints: SnapshotStore | null;
@@ -46,13 +47,17 @@ export class SurvivingNode implements GroupStores {
    * `STORAGE_RANGE` if it has no log; `STORAGE_*`.
    */
   static async open(
-    settings: GroupNaming & OfflineSettings & { readonly id: string },
+    settings: GroupNaming & OfflineSettings & { readonly id: string; readonly isDryRun: boolean },
     keys: readonly Uint8Array[],
   ): Promise<SurvivingNode> {
     const platform = nodePlatform({ logger: silentLogger });
-    const { data, id } = settings;
+    const { data, id, isDryRun } = settings;
+    // Taking the lock would write to the directory.
+    if (isDryRun) await refuseHeld(data);
     const { named, accept } = groupsNamed(settings, data, keys, platform.hasher);
-    const stores = new DirectoryStores(data, new NodePlugins(settings.plugins), { readOnly: true });
+    const stores = new DirectoryStores(data, new NodePlugins(settings.plugins), {
+      readOnly: isDryRun ? 'shared' : true,
+    });
     const store = await stores
       .openLog(platform, { node: toPeerId(id), accept })
       .catch(async (error: unknown) => {

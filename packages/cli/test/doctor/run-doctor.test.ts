@@ -6,7 +6,8 @@ import {
   readFileSync,
   renameSync,
   rmSync,
-  statSync,
+  symlinkSync,
+  truncateSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -28,12 +29,20 @@ import {
   toPeerId,
 } from '@smalti/core';
 import { called, machineOf, OLD_CLUSTER, TestCheckpoints } from '@smalti/fixtures/checkpoints';
-import { DirectoryStores, giveUp, NodePlugins } from '@smalti/node/internal';
+import {
+  DirectoryStores,
+  giveUp,
+  lockDirectory,
+  NODE_LOCK,
+  NodePlugins,
+  type Plugins,
+} from '@smalti/node/internal';
 import { nodePlatform, openDisk } from '@smalti/platform-node';
 import { openWal } from '@smalti/storage-wal';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { runDoctor } from '../../src/doctor/index.ts';
 import { writeMarker } from '../../src/start/marker.ts';
+import { convertToRewriting, filesIn, rewriting } from '../rewriting-stores.ts';
 
 const GROUP = toGroupId('a1'.repeat(32));
 const SECTOR = 512;
@@ -90,25 +99,14 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(dir, { recursive: true }));
 
-async function doctor(path = data, json = true) {
+async function doctor(path = data, json = true, plugins: Plugins = {}) {
   const reported = { out: '', error: '' };
   const output = {
     out: (text: string) => (reported.out += text),
     error: (text: string) => (reported.error += text),
   };
-  const code = await runDoctor({ path, json }, output);
+  const code = await runDoctor({ path, json, plugins }, output);
   return { code, ...reported, report: json ? JSON.parse(reported.out) : null };
-}
-
-/** Returns the contents and modification time of every file. */
-function files(folder = dir): unknown {
-  return readdirSync(folder, { recursive: true, withFileTypes: true })
-    .map((each) => join(each.parentPath, each.name))
-    .sort()
-    .map((path) => {
-      const { mtimeMs } = statSync(path);
-      return [path, mtimeMs, statSync(path).isFile() ? readFileSync(path, 'base64') : null];
-    });
 }
 
 function flip(file: string, at: number): void {
@@ -126,7 +124,7 @@ function lastSector(file: string): number {
 
 describe('smalti doctor', () => {
   it('reports the data of a node, and changes nothing', async () => {
-    const before = files();
+    const before = filesIn(dir);
     const { code, error, report } = await doctor();
     expect({ code, error }).toEqual({ code: 0, error: '' });
     expect(report).toMatchObject({
@@ -158,7 +156,7 @@ describe('smalti doctor', () => {
     expect(out).toMatch(/n3: node n3\n {2}cluster +c3c3/);
     expect(out).toMatch(/formats +log 1, checkpoints 1, state machine 6: for releases after 0\.4\.0\n/);
     expect(out.endsWith(`${data}: whole\n`)).toBe(true);
-    expect(files()).toEqual(before);
+    expect(filesIn(dir)).toEqual(before);
   });
 
   it('inspects a directory that is in use, and names the process that holds it', async () => {
@@ -288,5 +286,102 @@ describe('smalti doctor', () => {
     expect(report.nodes[0].findings[0].message).toMatch(
       /identity, byte 0: the file is missing, but a log exists/,
     );
+  });
+});
+
+describe('with store plugins that write whenever they open', () => {
+  let temporary: string;
+  const examine = (plugins: Plugins = rewriting) => doctor(data, true, plugins);
+  const whole = {
+    code: 0,
+    report: { nodes: [{ groups: [{ last: { index: 20 } }], checkpoints: [{ index: 12 }], findings: [] }] },
+  };
+
+  beforeEach(async () => {
+    await convertToRewriting(data, GROUP);
+    temporary = mkdtempSync(join(tmpdir(), 'smalti-copies-'));
+    for (const name of ['TMPDIR', 'TEMP']) vi.stubEnv(name, temporary);
+  });
+  afterEach(() => {
+    vi.unstubAllEnvs();
+    const left = readdirSync(temporary);
+    rmSync(temporary, { recursive: true });
+    expect(left).toEqual([]);
+  });
+
+  /** Creates a file of 8 TB that takes no space. */
+  function makeHuge(...path: string[]): void {
+    writeFileSync(join(data, ...path), '');
+    truncateSync(join(data, ...path), 8e12);
+  }
+
+  it('changes nothing, whether or not a node holds the directory', async () => {
+    const stop = await lockDirectory(data, NODE_LOCK, 'a node');
+    const running = filesIn(dir);
+    expect(await examine()).toMatchObject(whole);
+    expect(filesIn(dir)).toEqual(running);
+    await stop();
+    const stopped = filesIn(dir);
+    expect(await examine()).toMatchObject(whole);
+    expect(filesIn(dir)).toEqual(stopped);
+  });
+
+  it('changes nothing if the directory was written by another store', async () => {
+    rmSync(data, { recursive: true });
+    cpSync(made, data, { recursive: true });
+    const before = filesIn(dir);
+    await expect(examine()).rejects.toThrow(`${data} was written by @smalti/storage-wal`);
+    expect(filesIn(dir)).toEqual(before);
+  });
+
+  it('does not write through a symbolic link, or follow one in circles', async () => {
+    const elsewhere = join(dir, 'other disk');
+    renameSync(join(data, 'db'), elsewhere);
+    symlinkSync(elsewhere, join(data, 'db'), 'junction');
+    symlinkSync(dir, join(data, 'parent'), 'junction');
+    const before = filesIn(elsewhere);
+    expect(await examine()).toMatchObject(whole);
+    expect(filesIn(elsewhere)).toEqual(before);
+  });
+
+  it('names the damaged file in the data directory, and not its copy', async () => {
+    flip(join('db', 'data', 'identity'), 20);
+    const { code, out } = await doctor(data, false, rewriting);
+    expect(code).toBe(1);
+    expect(out).toContain(join(data, 'db', 'data', 'identity'));
+    expect(out).not.toContain(temporary);
+  });
+
+  it.skipIf(process.platform === 'win32')(
+    'does not copy the files of the state machine, and copies nothing if the rest does not fit',
+    async () => {
+      mkdirSync(join(data, 'machine-state'));
+      makeHuge('machine-state', 'huge');
+      expect(await examine()).toMatchObject(whole);
+      makeHuge('db', 'huge');
+      await expect(examine()).rejects.toMatchObject({
+        code: 'STORAGE_FULL',
+        message: expect.stringMatching(
+          /MiB free for \d+ MiB of files \(the largest is db.huge\); set \w+ to another folder/,
+        ),
+      });
+    },
+  );
+
+  it('refuses a temporary folder inside the data directory', async () => {
+    for (const name of ['TMPDIR', 'TEMP']) vi.stubEnv(name, join(data, 'db'));
+    const before = filesIn(dir);
+    await expect(examine()).rejects.toThrow('inside the data directory');
+    expect(filesIn(dir)).toEqual(before);
+  });
+
+  it('passes the original directory to a store that keeps its data elsewhere', async () => {
+    const originals: unknown[] = [];
+    const logStore: typeof rewriting.logStore = (context) => {
+      originals.push(context.copyOf);
+      return rewriting.logStore(context);
+    };
+    await examine({ ...rewriting, logStore });
+    expect(originals).toEqual([data]);
   });
 });

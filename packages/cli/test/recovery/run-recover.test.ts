@@ -7,9 +7,10 @@ import {
   readFileSync,
   rmSync,
   symlinkSync,
+  writeFileSync,
   writeSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { FIRST } from '@smalti/config/certificates';
 import {
@@ -30,13 +31,21 @@ import {
   toPeerId,
 } from '@smalti/core';
 import { called } from '@smalti/fixtures/checkpoints';
-import { giveUp, groupsOf, KvNode, type MemberSettings } from '@smalti/node/internal';
-import { nodePlatform, openDisk } from '@smalti/platform-node';
+import {
+  giveUp,
+  groupsOf,
+  KvNode,
+  lockDirectory,
+  type MemberSettings,
+  NODE_LOCK,
+} from '@smalti/node/internal';
+import { findHolder, nodePlatform, openDisk } from '@smalti/platform-node';
 import { openWal } from '@smalti/storage-wal';
 import { wsTransport } from '@smalti/transport-ws';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { runRecover } from '../../src/recovery/index.ts';
 import type { RecoverSettings } from '../../src/settings/index.ts';
+import { convertToRewriting, filesIn, rewriting } from '../rewriting-stores.ts';
 
 const KEYS = { keys: [Buffer.from('the key of the group')], exposed: false, doubt: null };
 const CLUSTER = toClusterId('c3'.repeat(16));
@@ -319,5 +328,40 @@ describe('smalti recover', () => {
     await called((done) => log.close(done));
     await called((done) => wal.close(done));
     expect(readdirSync(dir).sort()).toEqual(['empty', 'old']);
+  });
+});
+
+it('writes nothing in a dry run, not even to the lock files of a killed node', async () => {
+  writeFileSync(join(settings.data, 'lock'), `process 1 on ${hostname()}\n`, { mode: 0o600 });
+  const before = filesIn(dir);
+  expect((await recover({ into: null })).code).toBe(0);
+  expect(filesIn(dir)).toEqual(before);
+});
+
+describe('with store plugins that write whenever they open', () => {
+  it('refuses the directory of a running node, and changes nothing in a dry run', async () => {
+    await convertToRewriting(settings.data, GROUP);
+    const stop = await lockDirectory(settings.data, NODE_LOCK, 'a node');
+    for (const into of [null, settings.into])
+      await expect(recover({ plugins: rewriting, into })).rejects.toMatchObject({ code: 'STORAGE_LOCKED' });
+    await stop();
+    const before = filesIn(dir);
+    const { out } = await recover({ plugins: rewriting, into: null });
+    expect(JSON.parse(out)).toMatchObject({ words: WORDS });
+    expect(filesIn(dir)).toEqual(before);
+  });
+
+  it('keeps nodes out of the old directory while it reads the copy, and leaves the files of its stores unchanged', async () => {
+    await convertToRewriting(settings.data, GROUP);
+    const stored = () => ['db', 'checkpoints'].map((name) => filesIn(join(settings.data, name)));
+    const before = stored();
+    const holders: unknown[] = [];
+    const logStore: typeof rewriting.logStore = async (context) => {
+      if (context.copyOf !== undefined) holders.push(await findHolder(context.copyOf, NODE_LOCK));
+      return await rewriting.logStore(context);
+    };
+    expect((await recover({ plugins: { ...rewriting, logStore } })).code).toBe(0);
+    expect(holders).toMatchObject([{ isSeen: true }]);
+    expect(stored()).toEqual(before);
   });
 });

@@ -1,7 +1,6 @@
-import { copyFile, mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Disk, type LogStore, SmaltiError, type SnapshotStore } from '@smalti/core';
+import { type Disk, type DiskError, type LogStore, SmaltiError, type SnapshotStore } from '@smalti/core';
 import { findHolder, openDisk } from '@smalti/platform-node';
 import type { Platform } from '@smalti/raft';
 import { openChunks } from '@smalti/storage-chunks';
@@ -14,14 +13,30 @@ import type {
   StoreContext,
 } from '../plugins/index.ts';
 import { makeDirectory } from './data-directory.ts';
+import { DIVERGED } from './diverged-states.ts';
 import { NODE_LOCK } from './locked-directory.ts';
+import { ASIDE } from './removed-directory.ts';
 import { CHECKPOINTS } from './restored-directory.ts';
+import { StoreCopy } from './store-copy.ts';
 import { readStoreRecord, type StoreRecord, writeStoreRecord } from './store-record.ts';
 
-/** For each kind of store: the built-in store, the start of its `identity` file, and the name of `StoreContext.file`. */
+/**
+ * For each kind of store: the built-in store, the start of its `identity` file, the name of `StoreContext.file`, and the names in
+ * its directory that a copy for a plugin omits.
+ */
 const STORES = {
-  logStore: { builtIn: '@smalti/storage-wal', identity: 'smalti wal ', file: 'log.db' },
-  checkpointStore: { builtIn: '@smalti/storage-chunks', identity: 'smalti chunks ', file: 'checkpoints.db' },
+  logStore: {
+    builtIn: '@smalti/storage-wal',
+    identity: 'smalti wal ',
+    file: 'log.db',
+    omitted: new Set([NODE_LOCK, 'lost+found', CHECKPOINTS, 'machine-state', DIVERGED, ASIDE]),
+  },
+  checkpointStore: {
+    builtIn: '@smalti/storage-chunks',
+    identity: 'smalti chunks ',
+    file: 'checkpoints.db',
+    omitted: new Set([NODE_LOCK, 'lost+found']),
+  },
 } as const;
 type StoreKind = keyof typeof STORES;
 type Store = LogStore | SnapshotStore;
@@ -29,7 +44,7 @@ type Store = LogStore | SnapshotStore;
 /** A grace period so long that no chunks are garbage-collected while a tool reads the checkpoints. */
 const NEVER_MS = 86_400_000;
 
-/** How a tool opens a directory without changing it. */
+/** How a tool opens a directory without changing it. The built-in stores get a read-only disk, and plugins get a {@link StoreCopy}. */
 export interface ReadOnlyAccess {
   /** With `shared`, a node may be using the directory. */
   readonly readOnly: true | 'shared';
@@ -59,6 +74,7 @@ export class DirectoryStores {
   readonly #data: string;
   readonly #plugins: NodePlugins;
   readonly #access: ReadOnlyAccess | undefined;
+  readonly #copy: StoreCopy;
   /** True once the directory's lock is held. `openLog` can run more than once, because it is retried if the disk was full. */
   #isLocked = false;
   readonly #releases: (() => Promise<void>)[] = [];
@@ -67,6 +83,7 @@ export class DirectoryStores {
     this.#data = data;
     this.#plugins = plugins;
     this.#access = access;
+    this.#copy = new StoreCopy(data, access?.wasRead);
   }
 
   /**
@@ -84,13 +101,15 @@ export class DirectoryStores {
     const isBuiltIn = factory === openWal;
     const recorded = await this.#recordOf('logStore', directory, isBuiltIn);
     if (!isBuiltIn && this.#access?.readOnly !== 'shared' && !this.#isLocked) await refuseHeld(directory);
+    if (!isBuiltIn && this.#access?.readOnly === true) await this.#lockOriginal(directory);
     const place = await this.#placeOf('logStore', directory, platform, isBuiltIn);
     const context = { ...place, node, accept, progress, ...(isBuiltIn ? { options: wal } : {}) };
     const store = await this.#open<LogStoreContext, LogStore>('logStore', factory, context, recorded);
     return await closedOnError(store, async () => {
-      if (!isBuiltIn) await this.#holdLock(place.disk);
+      // If the lock is already held at this point, the log store has taken it.
+      if (!isBuiltIn && this.#access === undefined) await this.#holdLock(place.disk);
       if (recorded?.durable && recorded.incarnation !== store.identity.incarnation)
-        throw otherLog(directory, store);
+        throw otherLog(directory, store, place.copyOf !== undefined);
       accept(store.groups);
       if (this.#access !== undefined || recorded?.incarnation === store.identity.incarnation) return;
       // These checkpoints belong to a log that was lost with the previous process.
@@ -116,9 +135,15 @@ export class DirectoryStores {
     return await closedOnError(store, () => record('checkpointStore', directory, store, owner));
   }
 
-  /** Releases the directory. Call it after the stores have closed. */
+  /** Replaces the paths of a plugin's temporary copy in a message with those in the data directory. */
+  withOriginalPaths(message: string): string {
+    return this.#copy.withOriginalPaths(message);
+  }
+
+  /** Releases the directory, and removes its copy. Call it after the stores have closed. */
   async release(): Promise<void> {
     for (const release of this.#releases.splice(0)) await release();
+    await this.#copy.remove();
   }
 
   async #recordOf(kind: StoreKind, directory: string, isBuiltIn: boolean): Promise<StoreRecord | null> {
@@ -134,16 +159,20 @@ export class DirectoryStores {
     platform: Platform,
     isBuiltIn: boolean,
   ): Promise<StoreContext> {
-    const disk = await openDisk(directory, this.#access);
-    const { file } = STORES[kind];
-    if (this.#access === undefined || isBuiltIn)
+    const { file, omitted } = STORES[kind];
+    if (this.#access === undefined || isBuiltIn) {
+      const disk = await openDisk(directory, this.#access);
       return { ...platform, directory, disk, file: join(directory, file) };
-    // Only `disk` can be made read-only, so a store that opens `file` by itself gets a copy.
-    const copy = await mkdtemp(join(tmpdir(), 'smalti-store-'));
-    this.#releases.push(() => rm(copy, { recursive: true, force: true }));
-    for (const name of await filesOf(kind, directory))
-      await copyFile(join(directory, name), join(copy, name));
-    return { ...platform, directory, disk, file: join(copy, file) };
+    }
+    // Only `disk` can be made read-only, and a plugin may use `directory` or `file` instead.
+    const copy = await this.#copy.add(directory, omitted);
+    return {
+      ...platform,
+      directory: copy,
+      disk: await openDisk(copy),
+      file: join(copy, file),
+      copyOf: directory,
+    };
   }
 
   /**
@@ -156,16 +185,13 @@ export class DirectoryStores {
     context: Context,
     recorded: StoreRecord | null,
   ): Promise<Opened> {
-    const { directory } = context;
+    const directory = context.copyOf ?? context.directory;
     const { builtIn, identity } = STORES[kind];
     const identityFile = await readFile(join(directory, 'identity'), 'utf8').catch(() => '');
     const writtenBy = recorded?.name ?? (identityFile.startsWith(identity) ? builtIn : null);
     const hadFiles = (await filesOf(kind, directory)).length > 0;
     const store = await this.#plugins.open(kind, factory, context).catch((error: unknown) => {
-      if (recorded === null || !(error instanceof SmaltiError) || error.code !== 'STORAGE_FOREIGN')
-        throw error;
-      const message = `${error.message} (the directory was written by ${recorded.name}, for node ${recorded.node})`;
-      throw new SmaltiError(error.code, message, { cause: error, details: error.details });
+      throw this.#explain(error, recorded);
     });
     if (writtenBy === null || writtenBy === store.descriptor.name) return store;
     await close(store);
@@ -174,29 +200,65 @@ export class DirectoryStores {
     throw new OtherStore(kind, directory, writtenBy, store.descriptor.name);
   }
 
-  /** Other commands recognize a running node by this lock. If the lock is already held at this point, the log store has taken it. */
-  #holdLock(disk: Disk): Promise<void> {
+  /** Explains why a store did not open. The result names the data directory instead of its copy. */
+  #explain(error: unknown, recorded: StoreRecord | null): unknown {
+    if (!(error instanceof SmaltiError)) return error;
+    const { code, details, retryable } = error;
+    const owner =
+      recorded !== null && code === 'STORAGE_FOREIGN'
+        ? ` (the directory was written by ${recorded.name}, for node ${recorded.node})`
+        : '';
+    const message = this.withOriginalPaths(error.message) + owner;
+    // A library's own error counts as a misconfigured plugin, but here the inconsistent copy is the likelier cause.
+    if (code === 'PLUGIN_MISMATCH' && this.#copy.isTorn && !(error.cause instanceof SmaltiError))
+      return new SmaltiError('STORAGE_LOCKED', `${message} (its files changed while they were read)`, {
+        cause: error,
+      });
+    return message === error.message
+      ? error
+      : new SmaltiError(code, message, { cause: error, details, retryable });
+  }
+
+  /** Takes the lock by which other commands recognize a running node. Returns the error if it could not be taken. */
+  #holdLock(disk: Disk): Promise<DiskError | null> {
     return new Promise((resolve) => {
       disk.lock(NODE_LOCK, (error, lock) => {
         this.#isLocked ||= error === null;
         if (error === null) this.#releases.push(() => new Promise((done) => lock.release(() => done())));
-        resolve();
+        resolve(error);
       });
     });
   }
+
+  /** Keeps nodes out of the directory while a plugin reads its copy. A directory on a read-only mount cannot be locked, and needs no lock. */
+  async #lockOriginal(directory: string): Promise<void> {
+    const error = await this.#holdLock(await openDisk(directory, this.#access));
+    if (error?.code !== 'locked') return;
+    throw new SmaltiError(
+      'STORAGE_LOCKED',
+      `${directory} is in use (${error.message}); stop that process first`,
+      {
+        details: { directory },
+      },
+    );
+  }
 }
 
-async function refuseHeld(directory: string): Promise<void> {
+/** Refuses a directory that a process on this machine has locked. It takes no lock itself. @throws SmaltiError `STORAGE_LOCKED`. */
+export async function refuseHeld(directory: string): Promise<void> {
   const holder = await findHolder(directory, NODE_LOCK).catch(() => null);
   if (holder === null || !holder.isSeen) return;
   const message = `${directory} is in use by ${holder.name}. Two nodes cannot share a directory`;
   throw new SmaltiError('STORAGE_LOCKED', message, { details: { directory } });
 }
 
-function otherLog(directory: string, { descriptor }: LogStore): SmaltiError {
+function otherLog(directory: string, { descriptor }: LogStore, isCopy: boolean): SmaltiError {
+  const advice = isCopy
+    ? '. This command opens a copy of the directory, so a store that derives another location from `directory` must use `copyOf` instead'
+    : ', or give the node an empty directory';
   const message =
     `${directory}: ${descriptor.name} opened a different log from the one that this node wrote. Restore the store's files or its ` +
-    'configuration, or give the node an empty directory';
+    `configuration${advice}`;
   return new SmaltiError('STORAGE_FOREIGN', message, { details: { directory } });
 }
 

@@ -1,6 +1,6 @@
 export { broadcastEvents } from './broadcast-events.ts';
 export { checkDirectory, makeDirectory } from './data-directory.ts';
-export { DirectoryStores, OtherStore } from './directory-stores.ts';
+export { DirectoryStores, OtherStore, refuseHeld } from './directory-stores.ts';
 export { DIVERGED, DIVERGED_FILE, divergedFiles, divergenceAlarm } from './diverged-states.ts';
 export { GIVEN_UP, giveUp, type Successor, successorOf } from './given-up-directory.ts';
 export { KvNode, type NodeEvents } from './kv-node.ts';
@@ -28,4 +28,5 @@ export {
   refuseUsed,
 } from './restored-directory.ts';
 export { type StartStage, startStage } from './start-stage.ts';
+export { CopyFailed } from './store-copy.ts';
 export { readStoreRecord, STORE_RECORD } from './store-record.ts';

@@ -13,7 +13,7 @@ import { ID_FILE } from './portless.ts';
 /** The file that marks the directory of a removed member. It holds the cluster id. */
 const MARKER = 'removed';
 /** The folder that holds the contents from before the last removal, including the marker file. */
-const ASIDE = 'before-removal';
+export const ASIDE = 'before-removal';
 const STAYS: ReadonlySet<string> = new Set([MARKER, ASIDE, DIVERGED, ID_FILE, NODE_LOCK, 'lost+found']);
 
 /** Marks the directory of a removed member. If that fails, the next start learns of the removal from the group again. */

@@ -24,6 +24,11 @@ export interface StoreContext extends Platform {
   readonly disk: Disk;
   /** A path in that directory, for a store that needs one file. The store may also create files that add a suffix to this name. */
   readonly file: string;
+  /**
+   * The original directory, if `directory` is a temporary copy of it. `doctor` and `recover` open a store on a copy, so that they change
+   * nothing. A store that keeps its data elsewhere should then open that data read-only, and expect that a node may be using it.
+   */
+  readonly copyOf?: string;
 }
 
 /** The argument of `plugins.logStore`. */

@@ -1,0 +1,57 @@
+import { appendFileSync, mkdirSync, readdirSync, readFileSync, renameSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { type GroupId, silentLogger, toPeerId } from '@smalti/core';
+import { called } from '@smalti/fixtures/checkpoints';
+import type { CheckpointStoreContext, LogStoreContext, StoreContext } from '@smalti/node';
+import { DirectoryStores, NodePlugins } from '@smalti/node/internal';
+import { nodePlatform, openDisk } from '@smalti/platform-node';
+import { openChunks } from '@smalti/storage-chunks';
+import { openWal } from '@smalti/storage-wal';
+
+/** Writes through `directory`, `file` and `disk`, as a library does that changes its files at every start. Returns the disk of a subfolder. */
+async function rewrite({ directory, file, disk }: StoreContext) {
+  appendFileSync(join(directory, 'LOG'), 'opened\n');
+  appendFileSync(file, 'opened\n');
+  mkdirSync(join(disk.location, 'db'), { recursive: true });
+  appendFileSync(join(disk.location, 'db', 'LOG'), 'opened\n');
+  return await openDisk(join(directory, 'db', 'data'));
+}
+
+function renamed<Store extends { descriptor: object }>(store: Store): Store {
+  return Object.defineProperty(store, 'descriptor', { value: { ...store.descriptor, name: 'rewriting' } });
+}
+
+/** Plugins that keep a built-in store in a subfolder, and write whenever they are opened. */
+export const rewriting = {
+  logStore: async (context: LogStoreContext) =>
+    renamed(await openWal({ ...context, disk: await rewrite(context) })),
+  checkpointStore: async (context: CheckpointStoreContext) =>
+    renamed(await openChunks({ ...context, disk: await rewrite(context) })),
+};
+
+/** Converts the directory of node n3 from the built-in stores to `rewriting`. */
+export async function convertToRewriting(data: string, group: GroupId): Promise<void> {
+  for (const folder of [data, join(data, 'checkpoints')]) {
+    mkdirSync(join(folder, 'db', 'data'), { recursive: true });
+    for (const name of readdirSync(folder).filter((each) => !['db', 'checkpoints'].includes(each)))
+      renameSync(join(folder, name), join(folder, 'db', 'data', name));
+  }
+  const platform = nodePlatform({ logger: silentLogger });
+  const stores = new DirectoryStores(data, new NodePlugins(rewriting));
+  const log = await stores.openLog(platform, { node: toPeerId('n3') });
+  const checkpoints = await stores.openCheckpoints(platform, { ...log.identity, group });
+  await called((done) => checkpoints.close(done));
+  await called((done) => log.close(done));
+  await stores.release();
+}
+
+/** Returns the name, modification time and contents of everything in a folder. */
+export function filesIn(folder: string): unknown {
+  return readdirSync(folder, { recursive: true, withFileTypes: true })
+    .map((each) => join(each.parentPath, each.name))
+    .sort()
+    .map((path) => {
+      const { mtimeMs } = statSync(path);
+      return [path, mtimeMs, statSync(path).isFile() ? readFileSync(path, 'base64') : null];
+    });
+}
