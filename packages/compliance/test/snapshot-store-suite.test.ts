@@ -1,4 +1,12 @@
-import type { Cursor, Manifest, PartName, SnapshotLease, SnapshotStore, StoreCallback } from '@smalti/core';
+import {
+  type Cursor,
+  cursor,
+  type Manifest,
+  type PartName,
+  type SnapshotLease,
+  type SnapshotStore,
+  type StoreCallback,
+} from '@smalti/core';
 import { type SimPorts, SimRandom, Simulation } from '@smalti/simulator';
 import {
   MemorySnapshotStore,
@@ -170,6 +178,23 @@ class WorksAfterClose extends Broken {
   }
 }
 
+class SortsAsText extends Broken {
+  override manifests(): readonly Manifest[] {
+    const key = ({ anchor }: Manifest) => String(anchor.index).padStart(4, '0');
+    return super.manifests().toSorted((a, b) => (key(a) < key(b) ? -1 : 1));
+  }
+}
+
+class TruncatesTerms extends Broken {
+  constructor(options: MemorySnapshotStoreOptions) {
+    super(options);
+    this.data.manifests = this.data.manifests.map(({ anchor, ...rest }) => ({
+      ...rest,
+      anchor: cursor(anchor.term >>> 0 || 1, anchor.index),
+    }));
+  }
+}
+
 describe('the snapshot store suite', () => {
   const failure = async (make: Make, id: string, abilities = ABILITIES): Promise<string | null> => {
     const cases = snapshotStoreSuite(inMemory(make, abilities), { seeds: 10 });
@@ -193,6 +218,8 @@ describe('the snapshot store suite', () => {
     ['reports a commit before it is durable', CallsBackTooEarly, 'crash'],
     ['forgets to drop', UndoesDrops, 'drop'],
     ['keeps working after it was closed', WorksAfterClose, 'closed'],
+    ['sorts manifests by four decimal digits', SortsAsText, 'large-indices'],
+    ['loads terms as 32 bits', TruncatesTerms, 'reopen-large-indices'],
   ])('detects a store that %s', async (_, store, id) => {
     const make: Make = (ports, data) =>
       new store({ ...ports, ...(data === undefined ? {} : { data }) }) as MemorySnapshotStore;

@@ -3,6 +3,7 @@ import { ComplianceError } from '../suite/expect.ts';
 import type { SuiteCase } from '../suite/suite-case.ts';
 import { appendCases } from './append-cases.ts';
 import { Bench } from './bench.ts';
+import { boundaryCases } from './boundary-cases.ts';
 import type { LogStoreCase } from './case-list.ts';
 import { changeCases } from './change-cases.ts';
 import { crashCases } from './crash-cases.ts';
@@ -57,6 +58,7 @@ export function logStoreSuite(
     ...appendCases,
     ...changeCases,
     ...reopenCases,
+    ...boundaryCases,
     ...crashCases,
     ...faultCases,
     ...recordCases,

@@ -18,7 +18,7 @@ export interface Checkpoint {
 }
 
 /** Builds a checkpoint of `count` items. The seed changes only one item, so different checkpoints share most of their chunks. */
-export function checkpoint(index: number, seed = index, count = 150): Checkpoint {
+export function checkpoint(index: number, seed = index, count = 150, term = 1): Checkpoint {
   const random = new SimRandom(`checkpoint ${seed}`);
   const changed = random.below(count);
   const items: SnapshotItem[] = Array.from({ length: count }, (_, i) => {
@@ -26,14 +26,14 @@ export function checkpoint(index: number, seed = index, count = 150): Checkpoint
     return { key: textCodec.encode(`key ${String(i).padStart(6, '0')}`), value };
   });
   items.push({ key: textCodec.encode('z long'), value: new SimRandom(`long ${seed % 3}`).bytes(3000) });
-  const anchor = cursor(1, index);
+  const anchor = cursor(term, index);
   const cutter = new CheckpointCutter({
     header: {
       format: { version: 1, minBytes: 256, targetBytes: 384, maxBytes: 512 },
       cluster: toClusterId('c3'.repeat(16)),
       group: toGroupId('a1'.repeat(32)),
       anchor,
-      time: index * 10,
+      time: (index % 1_000_000) * 10,
       machine: { signature: 'test/items/1', version: 1 },
       configuration: new Uint8Array(0),
     },

@@ -2,6 +2,7 @@ import { abilityCase, missingOf } from '../suite/abilities.ts';
 import { ComplianceError } from '../suite/expect.ts';
 import type { SuiteCase } from '../suite/suite-case.ts';
 import { Bench } from './bench.ts';
+import { boundaryCases } from './boundary-cases.ts';
 import type { SnapshotStoreCase } from './case-list.ts';
 import type { SnapshotStoreAbility, SnapshotStoreFactory } from './harness.ts';
 import { mediumCases } from './medium-cases.ts';
@@ -49,7 +50,7 @@ export function snapshotStoreSuite(
   const { seeds = 25, firstSeed = 1 } = options;
   return [
     abilityCase('snapshot-store', factory.abilities, ABILITIES),
-    ...[...plainCases, ...mediumCases].map((each) => ({
+    ...[...plainCases, ...mediumCases, ...boundaryCases].map((each) => ({
       id: `snapshot-store/${each.id}`,
       title: each.title,
       requires: each.requires ?? [],
