@@ -24,6 +24,8 @@ export interface Bugs {
   readonly shares?: boolean;
   /** Accepts oversized messages, and loses them. */
   readonly takesAnything?: boolean;
+  /** Ends the bond at the first message. */
+  readonly hangsUp?: boolean;
   /** Never emits `writable`. */
   readonly neverWritable?: boolean;
   /** Emits events after the group was closed. */
@@ -116,6 +118,7 @@ class Broken implements Transport {
       bonded: (bond) => events.bonded(wrap(bond)),
       message: (bond, lane, bytes) => {
         count += 1;
+        if (bugs.hangsUp) return bond.close('BAD_MESSAGE', 'a planted error');
         if (bugs.loses && count % 50 === 0) return;
         if (bugs.damages && bytes.length > 1000) bytes[500] = (bytes[500] ?? 0) ^ 1;
         const given = bugs.shares ? (sentBytes.get(String(bytes)) ?? bytes) : bytes;

@@ -1,4 +1,4 @@
-import { oneIn } from '@smalti/config/thorough';
+import { oneIn, THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import {
   failuresOf,
@@ -53,6 +53,64 @@ describe('the state sync suite', () => {
   ];
   it.each(oneIn(6, broken))('detects a strategy that %s', async (_, bugs, id, why) => {
     expect(await failure(plain(bugs), id)).toMatch(why);
+  });
+
+  type Strategy = ReturnType<typeof plainStrategy>;
+  const fail = (): never => {
+    throw new Error('a planted error');
+  };
+  const oversized = { kind: 'give', id: 1, first: 1, frames: new Uint8Array(20_000) } as const;
+  /** Replaces the provider with one that calls `serve` for each request. */
+  const serving = (
+    serve: (send: () => void, start: (work: () => Promise<void>) => void) => void,
+  ): Partial<Strategy> => ({
+    createProvider: () => ({
+      receive(_message, sender, cx) {
+        serve(
+          () => cx.sendTo(sender, oversized),
+          (work) => cx.start(work, 'serve'),
+        );
+        return true;
+      },
+    }),
+  });
+  const codec = plainStrategy().messages(1);
+  const tooLarge =
+    /the provider on n\d: sendTo threw RangeError: plain: a message has 20003 bytes, but at most \d+/;
+
+  const faulty: [string, Partial<Strategy>, RegExp][] = [
+    ['an oversized message', serving((send) => send()), tooLarge],
+    [
+      'an error that the provider catches',
+      serving((send) => void new Promise(send).catch(() => {})),
+      tooLarge,
+    ],
+    ['a throw in a provider', serving(fail), /receive of its provider threw: a planted error/],
+    ['work that rejects', serving((_, start) => start(fail)), /"serve" rejected with Error: a planted error/],
+    [
+      'a throw in encode',
+      { messages: () => ({ ...codec, encode: fail }) },
+      /sendTo threw Error: a planted error/,
+    ],
+    [
+      'a throw in decode',
+      { messages: () => ({ ...codec, decode: fail }) },
+      /cannot decode .*: a planted error/,
+    ],
+    ['a throw in createSession', { createSession: fail }, /logged: .*createSession.*a planted error/],
+    ['a throw in createProvider', { createProvider: fail }, /a planted error/],
+    [
+      'a throw in a session',
+      { createSession: () => ({ poll: fail, receive() {} }) },
+      /logged: .*a planted error/,
+    ],
+  ];
+  // Most of these cases run until their time limit, which takes seconds.
+  const shown = faulty.filter(([name]) => THOROUGH || name === 'a throw in createSession');
+  it.each(shown)('shows %s as the cause of a failure', async (_, changed, cause) => {
+    const create = () => ({ ...plainStrategy(), ...changed });
+    const why = await failure({ ...plain(), create }, 'gap');
+    expect(why).toMatch(cause);
   });
 
   it('lets a strategy ask two peers at once, and counts duplicate data once', async () => {

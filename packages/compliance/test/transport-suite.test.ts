@@ -31,6 +31,15 @@ describe('the transport suite', () => {
     expect(await failure(bugs, id)).not.toBeNull();
   });
 
+  it('shows why a bond ended, and that messages were refused, when a case times out', async () => {
+    expect(await failure({ hangsUp: true }, 'order')).toMatch(
+      /timed out.*lost a bond with BAD_MESSAGE: .*a planted error/,
+    );
+    expect(await failure({ neverWritable: true }, 'back-pressure')).toMatch(
+      /timed out.*messages refused by send/,
+    );
+  });
+
   it('rejects unknown abilities', async () => {
     expect(await failure({}, 'abilities', ['kil' as never])).toMatch(
       /unknown abilities: kil; expected some of kill/,

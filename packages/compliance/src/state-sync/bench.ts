@@ -1,4 +1,5 @@
 import { check, same } from '../suite/expect.ts';
+import { Causes } from './causes.ts';
 import { type AnyFactory, type ClusterOptions, SyncCluster } from './cluster.ts';
 import type { StateSyncAbility } from './factory.ts';
 import { Writer } from './writer.ts';
@@ -19,6 +20,8 @@ export interface GapOptions extends ClusterOptions {
 /** Creates clusters that run the strategy under test, for the cases. */
 export class SyncBench {
   readonly factory: AnyFactory;
+  /** The errors and warnings in all clusters of the case. */
+  readonly causes = new Causes();
   readonly #scenes: Scene[] = [];
 
   constructor(factory: AnyFactory) {
@@ -31,7 +34,7 @@ export class SyncBench {
 
   /** Creates a cluster in which every node is up to date. */
   async cluster(options: ClusterOptions = {}): Promise<Scene> {
-    const cluster = await new SyncCluster(this.factory, options).ready();
+    const cluster = await new SyncCluster(this.factory, options, this.causes).ready();
     const scene = new Scene(this, cluster);
     this.#scenes.push(scene);
     return scene;

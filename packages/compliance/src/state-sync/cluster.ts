@@ -5,7 +5,6 @@ import {
   type LogStore,
   type StateSync,
   type StoreCallback,
-  silentLogger,
   silentMeter,
   toNetworkId,
   toPeerId,
@@ -21,6 +20,7 @@ import {
 } from '@smalti/storage-memory';
 import { type Hub, memoryHub } from '@smalti/transport-memory';
 import { ComplianceError } from '../suite/expect.ts';
+import type { Causes } from './causes.ts';
 import type { StateSyncFactory } from './factory.ts';
 import { type Item, Ledger } from './ledger.ts';
 import { Observer } from './observer.ts';
@@ -94,18 +94,21 @@ export class SyncCluster {
   readonly members = new Map<string, ClusterMember>();
   readonly #factory: AnyFactory;
   readonly #options: ClusterOptions;
+  readonly #causes: Causes;
   readonly #hub: Hub;
   readonly #disks = new Map<string, MemoryData>();
   readonly #checkpoints = new Map<string, MemorySnapshots>();
 
-  constructor(factory: AnyFactory, options: ClusterOptions) {
+  constructor(factory: AnyFactory, options: ClusterOptions, causes: Causes) {
     const { seed = 1, messageBytes = MESSAGE_BYTES, network } = options;
     this.#factory = factory;
     this.#options = options;
+    this.#causes = causes;
     const conditions = { delay: [0.5, 2], bytesPerMs: 256, detectionMs: 200, ...network } as const;
     this.sim = new Simulation({ seed, network: conditions, microtaskTurns: 8 });
     this.tampering = new Tampering(this.sim);
     this.observer = new Observer({
+      causes,
       now: () => this.sim.now,
       isAlive: (node) => {
         const { process } = this.sim.node(node);
@@ -181,7 +184,7 @@ export class SyncCluster {
     const paced: LogStore = pacedStore(store, ports.clock, msPerKib, (log) => logs.push(log));
     const snapshots = this.#snapshots(id, ports);
     const transport = this.tampering.wrap(this.#hub.transport(id, ports), id);
-    const platform = { ...ports, logger: silentLogger, meter: silentMeter };
+    const platform = { ...ports, logger: this.#causes.loggerOf(id), meter: silentMeter };
     const node = createNode({ network: toNetworkId('compliance'), platform, store: paced, transport });
     const machine = new Ledger();
     const group = await this.sim.complete(

@@ -15,7 +15,7 @@ export interface Observed {
  */
 export function observedContext<C extends object>(
   seen: Observed,
-  host: { wrong(what: string): void },
+  host: { wrong(what: string): void; failed(where: string, error: unknown): void },
   instead: (context: C) => Readonly<Record<string, unknown>> = () => ({}),
 ): <T extends object>(context: T) => T {
   const known = new WeakMap<object, object>();
@@ -29,6 +29,10 @@ export function observedContext<C extends object>(
           seen.underWay += 1;
           try {
             return await work(signal);
+          } catch (error) {
+            if (!seen.over)
+              host.failed(`the ${seen.role} on ${seen.node}: its work "${tag}" rejected with`, error);
+            throw error;
           } finally {
             seen.underWay -= 1;
           }
@@ -39,9 +43,18 @@ export function observedContext<C extends object>(
     const proxy = new Proxy(context, {
       get: (target, name) => {
         if (seen.over) host.wrong(`a ${seen.role} on ${seen.node} uses ${String(name)} after it ended`);
-        if (typeof name === 'string' && Object.hasOwn(own, name)) return own[name];
-        const value: unknown = Reflect.get(target, name, target);
-        return typeof value === 'function' ? value.bind(target) : value;
+        const isOwn = typeof name === 'string' && Object.hasOwn(own, name);
+        const value: unknown = isOwn ? own[name] : Reflect.get(target, name, target);
+        if (typeof value !== 'function') return value;
+        // The strategy may catch the error, as of an oversized message, and then the node logs nothing.
+        return (...given: readonly unknown[]): unknown => {
+          try {
+            return value.apply(target, given);
+          } catch (error) {
+            host.failed(`the ${seen.role} on ${seen.node}: ${String(name)} threw`, error);
+            throw error;
+          }
+        };
       },
     });
     known.set(context, proxy);

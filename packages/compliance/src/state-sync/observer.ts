@@ -11,6 +11,7 @@ import type {
   SyncSession,
   SyncSessionContext,
 } from '@smalti/core';
+import type { Causes } from './causes.ts';
 import { type Observed, observedContext } from './observed-context.ts';
 import { type Piece, piecesOf } from './pieces.ts';
 import { progressProblem } from './progress.ts';
@@ -54,6 +55,8 @@ export class ObservedSession implements Observed {
 
 /** The view of the cluster that an observer needs. */
 export interface Surroundings {
+  /** Receives the errors that a strategy gets from its context, and those of the work that it starts. */
+  readonly causes: Causes;
   now(): number;
   /** Returns a function that returns true while the node's current process is alive. */
   isAlive(node: string): () => boolean;
@@ -116,6 +119,9 @@ export class Observer {
     return {
       wrong: (what: string): void => {
         if (isAlive()) this.problems.push(what);
+      },
+      failed: (where: string, error: unknown): void => {
+        if (isAlive()) this.#surroundings.causes.error(where, error);
       },
     };
   }
@@ -221,6 +227,7 @@ export class Observer {
         const bytes = entries.reduce((all, { frame }) => all + frame.length, 0);
         cx.append(entries, (error, value) => {
           if (error === null) seen.durable += bytes;
+          else this.#surroundings.causes.error(`the session on ${seen.node}: append failed with`, error);
           done(error, value);
         });
       },

@@ -1,4 +1,5 @@
 import { abilityCase, missingOf } from '../suite/abilities.ts';
+import { ComplianceError } from '../suite/expect.ts';
 import type { SuiteCase } from '../suite/suite-case.ts';
 import { SyncBench } from './bench.ts';
 import { checkpointCases } from './checkpoint-cases.ts';
@@ -24,7 +25,7 @@ const ABILITIES: readonly StateSyncAbility[] = [
 /**
  * Returns the state sync suite. Each case runs the strategy in complete nodes with the real sync host, on virtual time and with
  * an in-memory store and transport. It drops, delays, duplicates, corrupts and reorders the encoded messages, so it needs no
- * knowledge of their format.
+ * knowledge of their format. A case that fails also shows what the providers, sessions and codecs threw, and what the nodes logged.
  *
  * @example
  * ```ts
@@ -56,11 +57,22 @@ export function stateSyncSuite<Message>(factory: StateSyncFactory<Message>): rea
       title,
       requires,
       missing: missingOf(requires, abilities),
-      run: async () => {
-        const bench = new SyncBench(factory);
-        await run(bench);
-        await bench.sound();
-      },
+      run: () => runCase(new SyncBench(factory), run),
     })),
   ];
+}
+
+async function runCase(bench: SyncBench, run: (bench: SyncBench) => Promise<void>): Promise<void> {
+  try {
+    await run(bench);
+    await bench.sound();
+  } catch (error) {
+    const { lines } = bench.causes;
+    if (lines.length === 0) throw error;
+    const failure = error instanceof ComplianceError ? error.message : String(error);
+    const heading = 'Errors and warnings during the case, including any that its injected faults caused:';
+    throw new ComplianceError([failure, heading, ...lines.map((line) => `- ${line}`)].join('\n'), {
+      cause: error,
+    });
+  }
 }

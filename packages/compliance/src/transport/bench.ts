@@ -120,9 +120,14 @@ export class TransportBench {
   }
 
   #state(): string {
-    const lines = this.members.map(({ name, peers, refusals }) => {
-      const last = refusals.at(-1);
-      return `${name} has [${peers.join(' ')}]${last ? ` and was refused with ${last.code}: ${last.detail}` : ''}`;
+    const lines = this.members.map(({ name, peers, refusals, ended, unsent }) => {
+      const [refusal, end] = [refusals.at(-1), ended.at(-1)?.reason];
+      return [
+        `${name} has [${peers.join(' ')}]`,
+        ...(refusal ? [`was refused with ${refusal.code}: ${refusal.detail}`] : []),
+        ...(end ? [`lost a bond with ${end.code}: ${end.detail}`] : []),
+        ...(unsent > 0 ? [`had ${unsent} messages refused by send`] : []),
+      ].join(' and ');
     });
     return lines.join('; ');
   }

@@ -64,6 +64,8 @@ export class Member implements BondEvents {
   #closed = false;
   /** The contract violation found in an event, or null. It is reported when the case next waits. */
   broken: string | null = null;
+  /** The number of messages for which `send` returned false. */
+  unsent = 0;
 
   constructor(transport: Transport, name: string, options: MemberOptions, changed: () => void) {
     this.name = name;
@@ -119,7 +121,9 @@ export class Member implements BondEvents {
 
   send(name: string, lane: Lane, bytes: Uint8Array): boolean {
     const bond = this.bond(name);
-    return this.call(() => bond.send(lane, bytes));
+    const isSent = this.call(() => bond.send(lane, bytes));
+    if (!isSent) this.unsent += 1;
+    return isSent;
   }
 
   close(): void {
