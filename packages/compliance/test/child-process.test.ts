@@ -29,6 +29,24 @@ describe('a store in a child process', () => {
     expect(crashed?.error?.message).toContain('after a crash');
   });
 
+  it.runIf(THOROUGH).each([
+    ['rejects', /the child process threw Error: the driver is broken\n +at .*forgetful-process/],
+    ['exits', /the child process exited with 3/],
+  ])('shows the cause at once if the store %s instead of calling back', async (options, cause) => {
+    const program = new URL('./forgetful-process.ts', import.meta.url);
+    const failing = childProcessLogStore({ program, options });
+    const [failed] = await failuresOf(logStoreSuite(failing).filter(({ id }) => id === 'log-store/lists'));
+    expect(String(failed?.error)).toMatch(cause);
+
+    const harness = await failing.create(1);
+    const store = await harness.open('n1' as never);
+    await expect(harness.drive(new Promise((done) => store.openGroup('g' as never, done)))).rejects.toThrow(
+      cause,
+    );
+    expect(() => store.groups).toThrow(cause);
+    await harness.dispose();
+  });
+
   it('cannot be filled or broken', async () => {
     const harness = await factory.create(1);
     await expect(harness.fill()).rejects.toThrow('cannot be filled');

@@ -10,6 +10,7 @@ import {
   type LogStore,
   type LogWrite,
   NO_HARD_STATE,
+  ORIGIN,
   type Random,
   type StoreCallback,
   type Term,
@@ -17,7 +18,7 @@ import {
   toGroupId,
   toPeerId,
 } from '../src/index.ts';
-import { type KeptLogs, type LogChange, type LogMedium, storeOver } from '../src/storage/index.ts';
+import { type KeptLogs, type LogChange, type LogMedium, outlineOf, storeOver } from '../src/storage/index.ts';
 import { nodeHasher } from './node-hasher.ts';
 
 const GROUP = toGroupId('ab'.repeat(32));
@@ -168,5 +169,31 @@ describe('a store over a medium', () => {
     await expect(read).rejects.toMatchObject(damage);
     await expect(reported<void>((done) => log.write({}, done))).rejects.toMatchObject(damage);
     expect(medium.commits).toEqual([]);
+  });
+});
+
+describe('outlineOf', () => {
+  const head = { group: GROUP, base: ORIGIN, configuration: null, hardState: NO_HARD_STATE };
+
+  it('gives the same outline for an asynchronous iterable as for an array', async () => {
+    const entries = [...commands(1, 3), ...commands(4, 5, 2)];
+    async function* cursor() {
+      yield* entries;
+    }
+    expect(outlineOf(head, entries).last).toEqual({ term: 2, index: 5 });
+    expect(await outlineOf(head, cursor())).toEqual(outlineOf(head, entries));
+  });
+
+  it('rejects if an entry is missing, and closes the cursor', async () => {
+    let isClosed = false;
+    async function* cursor() {
+      try {
+        yield* [...commands(1, 1), ...commands(3, 9)];
+      } finally {
+        isClosed = true;
+      }
+    }
+    await expect(outlineOf(head, cursor())).rejects.toMatchObject({ name: 'InvariantError' });
+    expect(isClosed).toBe(true);
   });
 });

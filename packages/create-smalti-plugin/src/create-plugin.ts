@@ -4,8 +4,6 @@ import { fileURLToPath } from 'node:url';
 import { KINDS, type PluginKind } from './kinds.ts';
 
 const TEMPLATES = fileURLToPath(new URL('../templates', import.meta.url));
-/** Every release that supports version 1 of the plugin contracts has a `@smalti/core` version in this range. */
-const CORE = '^0.1.0';
 
 /** Describes the plugin to create. */
 export interface NewPlugin {
@@ -40,7 +38,9 @@ export function createPlugin({ kind, place, cwd = process.cwd() }: NewPlugin): s
 }
 
 function manifestOf(kind: PluginKind, name: string): object {
-  const { title, needs, testsNeed } = KINDS[kind];
+  const { title, needs, testsNeed, oldestCore = '0.1.0' } = KINDS[kind];
+  // Every later release that supports version 1 of the plugin contracts has a `@smalti/core` version in this range.
+  const core = `^${oldestCore}`;
   const own = JSON.parse(readFileSync(fileURLToPath(new URL('../package.json', import.meta.url)), 'utf8'));
   const ranges = (names: readonly string[]): object =>
     Object.fromEntries(names.map((each) => [each, `^${own.version}`]));
@@ -59,10 +59,10 @@ function manifestOf(kind: PluginKind, name: string): object {
     engines: { node: '>=22.13' },
     scripts: { test: 'node --test "test/*.test.ts"', build: 'tsc', prepack: 'tsc' },
     ...(needs.length === 0 ? {} : { dependencies: ranges(needs) }),
-    peerDependencies: { '@smalti/core': CORE },
+    peerDependencies: { '@smalti/core': core },
     devDependencies: {
       ...ranges(testsNeed),
-      '@smalti/core': CORE,
+      '@smalti/core': core,
       '@types/node': '^24.0.0',
       typescript: '^7.0.0',
     },

@@ -16,6 +16,8 @@ export interface KindFacts {
   /** The Smalti packages that the plugin needs besides the contracts, and those that only its tests need. */
   readonly needs: readonly string[];
   readonly testsNeed: readonly string[];
+  /** The oldest version of `@smalti/core` that has what the template uses. The default is 0.1.0. */
+  readonly oldestCore?: string;
   /** The page in `@smalti/core` that explains this kind. */
   readonly guide: string;
 }
@@ -24,6 +26,7 @@ export const KINDS: Readonly<Record<PluginKind, KindFacts>> = {
   storage: {
     title: 'where a node keeps its log',
     example: 'tiny',
+    oldestCore: '0.1.1',
     needs: [],
     testsNeed: ['@smalti/compliance'],
     guide: 'docs/storage.md',
@@ -33,7 +36,7 @@ export const KINDS: Readonly<Record<PluginKind, KindFacts>> = {
     example: 'tcp',
     needs: [],
     testsNeed: ['@smalti/compliance', '@smalti/platform-node'],
-    guide: 'docs/plugins.md',
+    guide: 'docs/transports.md',
   },
   'state-sync': {
     title: 'how a node catches up',
@@ -52,6 +55,7 @@ export const KINDS: Readonly<Record<PluginKind, KindFacts>> = {
   discovery: {
     title: 'how nodes find each other',
     example: 'address-file',
+    oldestCore: '0.1.2',
     needs: [],
     testsNeed: ['@smalti/compliance'],
     guide: 'docs/plugins.md',
@@ -59,6 +63,7 @@ export const KINDS: Readonly<Record<PluginKind, KindFacts>> = {
   'ticket-validator': {
     title: 'how the tickets of clients are verified',
     example: 'token-table',
+    oldestCore: '0.1.2',
     needs: [],
     testsNeed: ['@smalti/compliance'],
     guide: 'docs/plugins.md',
@@ -66,6 +71,7 @@ export const KINDS: Readonly<Record<PluginKind, KindFacts>> = {
   archive: {
     title: 'where backups are stored',
     example: 'table-archive',
+    oldestCore: '0.1.2',
     needs: [],
     testsNeed: ['@smalti/compliance'],
     guide: 'docs/plugins.md',

@@ -2,7 +2,7 @@ import { execFile, spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { oneIn } from '@smalti/config/thorough';
+import { oneIn, THOROUGH } from '@smalti/config/thorough';
 import { afterAll, describe, expect, it } from 'vitest';
 import { createPlugin } from '../src/create-plugin.ts';
 import { KINDS, kindOf, kinds } from '../src/kinds.ts';
@@ -27,10 +27,23 @@ it.each(oneIn(4, kinds))('creates a %s that passes its suite', async (kind) => {
   expect(stdout).toMatch(/^# fail 0$/m);
   expect(Number(/^# pass (\d+)$/m.exec(stdout)?.[1])).toBeGreaterThan(0);
   const manifest = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
-  expect(manifest).toMatchObject({ name: `@me/my-${kind}`, peerDependencies: { '@smalti/core': '^0.1.0' } });
+  const core = expect.stringMatching(/^\^0\.1\.\d+$/);
+  expect(manifest).toMatchObject({ name: `@me/my-${kind}`, peerDependencies: { '@smalti/core': core } });
   expect(readFileSync(join(folder, 'src', 'index.ts'), 'utf8')).toContain(`'@me/my-${kind}'`);
   expect(readFileSync(join(folder, 'README.md'), 'utf8')).toContain(`# @me/my-${kind}\n`);
 });
+
+it.runIf(THOROUGH)(
+  'creates a storage that passes its suite in a child process that is killed',
+  { timeout: 300_000 },
+  async () => {
+    const folder = createPlugin({ kind: 'storage', place: 'killed-storage', cwd: scratch });
+    const args = ['--test', '--test-reporter=tap', join('test', 'killed.test.ts')];
+    const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: folder });
+    expect(stdout).toMatch(/^# fail 0$/m);
+    expect(stdout).toMatch(/^ +ok \d+ - [^#\n]*crash[^#\n]*$/m);
+  },
+);
 
 it.each(kinds)('names a guide for a %s that ships with the contracts', (kind) => {
   expect(readFileSync(join(own, '../core/README.md'), 'utf8')).toContain(`(../../${KINDS[kind].guide}`);

@@ -75,6 +75,7 @@ export const zones: readonly Zone[] = [
     mayImport: [
       core,
       wire,
+      '@smalti/platform-node',
       '@smalti/raft',
       '@smalti/simulator',
       '@smalti/storage-memory',

@@ -1,7 +1,7 @@
 import { fork } from 'node:child_process';
 import { serialize } from 'node:v8';
 import { parentPort, workerData } from 'node:worker_threads';
-import { type ChildOptions, mailboxOf, packError, type Reply } from './protocol.ts';
+import { type ChildOptions, MailboxState, mailboxOf, packError, type Reply } from './protocol.ts';
 
 /**
  * A worker thread between a test case and the child process. It keeps running while the case blocks its own event loop to wait
@@ -23,17 +23,23 @@ function answer(reply: Reply): void {
   }
   mailbox.bytes.set(packed);
   Atomics.store(mailbox.state, 1, packed.length);
-  Atomics.store(mailbox.state, 0, 1);
+  Atomics.store(mailbox.state, 0, reply.type === 'exited' ? MailboxState.exited : MailboxState.answered);
   Atomics.notify(mailbox.state, 0);
 }
 
+let thrown: string | null = null;
 child.on('message', (message) => {
+  if (thrown !== null) return;
   const reply = message as Reply;
-  if (reply.type === 'answer') answer(reply);
+  if (reply.type === 'threw') {
+    thrown = reply.text;
+    child.kill('SIGKILL');
+  } else if (reply.type === 'answer') answer(reply);
   else parentPort?.postMessage(reply);
 });
 child.on('exit', (code, signal) => {
-  const reply: Reply = { type: 'exited', code, signal };
+  const how = thrown === null ? `exited with ${signal ?? code}` : `threw ${thrown}`;
+  const reply: Reply = { type: 'exited', how };
   // Also wake a caller that is blocked on a reply.
   answer(reply);
   parentPort?.postMessage(reply);
@@ -41,5 +47,5 @@ child.on('exit', (code, signal) => {
 });
 parentPort?.on('message', (message: unknown) => {
   if (message === 'kill') child.kill('SIGKILL');
-  else if (child.connected) child.send(message as object);
+  else if (child.connected) child.send(message as object, () => {});
 });

@@ -61,6 +61,8 @@ class ChildHarness implements LogStoreHarness {
   readonly #options: ChildProcessLogStore;
   readonly #directory: string;
   readonly #children = new Set<ChildStore>();
+  /** The functions that fail the waits in progress. */
+  readonly #waits = new Set<(error: Error) => void>();
 
   constructor(options: ChildProcessLogStore, directory: string) {
     this.#options = options;
@@ -70,7 +72,9 @@ class ChildHarness implements LogStoreHarness {
   async open(node: PeerId): Promise<ChildStore['store']> {
     const { program, options = null } = this.#options;
     const start = { directory: this.#directory, node, options };
-    const child = new ChildStore(fileURLToPath(program), start);
+    const child = new ChildStore(fileURLToPath(program), start, (error) => {
+      for (const fail of this.#waits) fail(error);
+    });
     this.#children.add(child);
     try {
       await child.opened;
@@ -81,8 +85,12 @@ class ChildHarness implements LogStoreHarness {
     return child.store;
   }
 
+  /** Rejects if a child crashes meanwhile, because `work` would then never settle. */
   drive<T>(work: Promise<T>): Promise<T> {
-    return work;
+    return new Promise((resolve, reject) => {
+      this.#waits.add(reject);
+      void work.then(resolve, reject).then(() => this.#waits.delete(reject));
+    });
   }
 
   async pass(steps: number): Promise<void> {

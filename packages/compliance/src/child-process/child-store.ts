@@ -5,6 +5,7 @@ import {
   type ChildOptions,
   MAX_REPLY_BYTES,
   type Mailbox,
+  MailboxState,
   mailboxOf,
   type Reply,
   type Request,
@@ -52,7 +53,8 @@ export class ChildStore {
   #dead = false;
   #facts: Partial<StoreFacts> = {};
 
-  constructor(program: string, options: ChildOptions) {
+  /** @param onCrash is called if the child exits by itself after its store has opened. Its pending callbacks then never run. */
+  constructor(program: string, options: ChildOptions, onCrash: (error: Error) => void) {
     const shared = new SharedArrayBuffer(8 + MAX_REPLY_BYTES);
     this.#mailbox = mailboxOf(shared);
     this.#worker = new Worker(THREAD, { workerData: { shared, program, options } });
@@ -66,9 +68,9 @@ export class ChildStore {
         opened.resolve();
       } else if (reply.type === 'refused') opened.reject(unpackError(reply.error));
       else if (reply.type === 'exited') {
-        opened.reject(
-          new Error(`the child process exited with ${reply.signal ?? reply.code} before the store was open`),
-        );
+        if (this.#facts.descriptor === undefined)
+          opened.reject(new Error(`the child process ${reply.how} before the store was open`));
+        else if (!this.#dead) onCrash(new Error(`the child process ${reply.how}`));
         exited.resolve();
       } else this.#onMessage(reply);
     });
@@ -104,15 +106,19 @@ export class ChildStore {
     const id = this.#requests;
     if (done !== undefined) this.#waiting.set(id, done);
     const { state, bytes } = this.#mailbox;
-    Atomics.store(state, 0, 0);
+    Atomics.compareExchange(state, 0, MailboxState.answered, MailboxState.waiting);
     this.#worker.postMessage({ ...request, id });
-    if (Atomics.wait(state, 0, 0, REPLY_TIMEOUT_MS) === 'timed-out') {
+    if (Atomics.wait(state, 0, MailboxState.waiting, REPLY_TIMEOUT_MS) === 'timed-out') {
       throw new Error(
         `timed out after ${REPLY_TIMEOUT_MS} ms waiting for the child process to reply to ${request.name}`,
       );
     }
-    const reply = deserialize(bytes.slice(0, Atomics.load(state, 1))) as Reply;
-    if (reply.type !== 'answer') throw new Error(`cannot call ${request.name}: the child process has exited`);
+    const reply = deserialize(bytes.slice(0, Atomics.load(state, 1))) as Extract<
+      Reply,
+      { type: 'answer' | 'exited' }
+    >;
+    if (reply.type === 'exited')
+      throw new Error(`cannot call ${request.name}: the child process ${reply.how}`);
     if (reply.error === null) return reply.value;
     this.#waiting.delete(id);
     throw unpackError(reply.error);

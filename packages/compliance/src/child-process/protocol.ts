@@ -52,7 +52,10 @@ export type Reply =
       readonly value: unknown;
     }
   | { readonly type: 'fault'; readonly error: PackedError }
-  | { readonly type: 'exited'; readonly code: number | null; readonly signal: string | null };
+  /** The child has an uncaught exception or an unhandled rejection. */
+  | { readonly type: 'threw'; readonly text: string }
+  /** `how` continues the sentence "the child process …". */
+  | { readonly type: 'exited'; readonly how: string };
 
 export function packError(error: unknown): PackedError {
   if (error instanceof SmaltiError) {
@@ -72,7 +75,10 @@ export function unpackError({ name, message, code, facts }: PackedError): Error 
 /** The maximum size of a reply that the parent waits for synchronously. */
 export const MAX_REPLY_BYTES = 4 * 1024 * 1024;
 
-/** The memory shared by the parent and its bridge thread: a ready flag, the reply's length, and the reply. */
+/** The states of a mailbox. `exited` is final, so that a request to a child that has exited does not wait. */
+export const MailboxState = { waiting: 0, answered: 1, exited: 2 } as const;
+
+/** The memory shared by the parent and its bridge thread: its `MailboxState`, the reply's length, and the reply. */
 export interface Mailbox {
   readonly state: Int32Array;
   readonly bytes: Uint8Array;

@@ -1,4 +1,7 @@
-import type { GroupLog, LogStore, PeerId, SmaltiError } from '@smalti/core';
+import { join } from 'node:path';
+import { inspect } from 'node:util';
+import type { Disk, GroupId, GroupLog, LogStore, PeerId, SmaltiError } from '@smalti/core';
+import { type NodePlatform, nodePlatform, openDisk } from '@smalti/platform-node';
 import { type ChildOptions, packError, type Reply, type Request } from './protocol.ts';
 
 /**
@@ -7,26 +10,58 @@ import { type ChildOptions, packError, type Reply, type Request } from './protoc
  */
 export type OpenLogStore = (directory: string, node: PeerId, options: unknown) => Promise<LogStore>;
 
+/** The object that a node passes to `plugins.logStore`. It includes the `node`, `scheduler` and `random` that `storeOver` needs. */
+export interface ServedStoreContext extends NodePlatform {
+  readonly node: PeerId;
+  /** The directory exists and belongs to this store alone, but a killed process may have used it before. */
+  readonly directory: string;
+  /** The same directory, through the `Disk` port. */
+  readonly disk: Disk;
+  /** A path in that directory, for a store that needs one file. */
+  readonly file: string;
+  /** Accepts all groups. */
+  readonly accept: (groups: readonly GroupId[]) => void;
+  /** Ignores the progress. */
+  readonly progress: (done: number, all: number) => void;
+}
+
+/** A store that is opened as a node opens it. */
+export interface ServedLogStore {
+  /** The function that users pass as `plugins.logStore`. `options` is the value passed to the factory. */
+  readonly open: (context: ServedStoreContext, options: unknown) => LogStore | Promise<LogStore>;
+}
+
 /**
  * Opens a log store and serves the requests of `childProcessLogStore` until the process is killed. The child program needs only
- * this call.
+ * this call. Pass `{ open }` to get the platform's ports, or a plain function if the store needs only a directory and a node id.
  *
  * @example
  * ```ts
  * import { serveLogStore } from '@smalti/compliance/child-process';
- * import type { LogStore, PeerId } from '@smalti/core';
+ * import { type LogMedium, storeOver } from '@smalti/core/storage';
  *
- * declare function openMyStore(directory: string, node: PeerId): Promise<LogStore>;
- * serveLogStore((directory, node) => openMyStore(directory, node));
+ * declare function myMedium(directory: string): LogMedium;
+ * const plugin = { name: 'my-store', version: '1.0.0' };
+ * serveLogStore({ open: (context) => storeOver(myMedium(context.directory), { ...context, plugin }) });
  * ```
  */
-export function serveLogStore(open: OpenLogStore): void {
+export function serveLogStore(store: ServedLogStore | OpenLogStore): void {
   // Exit when the parent is gone.
   process.on('disconnect', () => process.exit());
-  const { directory, node, options } = JSON.parse(process.argv[2] ?? '{}') as ChildOptions;
-  new Promise<LogStore>((resolve) => resolve(open(directory, node, options))).then(serve, (error: unknown) =>
+  // The parent kills this process when it receives the error, so the error always arrives before the exit.
+  process.on('uncaughtException', (error) => sendReply({ type: 'threw', text: inspect(error) }));
+  open(store, JSON.parse(process.argv[2] ?? '{}') as ChildOptions).then(serve, (error: unknown) =>
     sendReply({ type: 'refused', error: packError(error) }),
   );
+}
+
+async function open(
+  store: ServedLogStore | OpenLogStore,
+  { directory, node, options }: ChildOptions,
+): Promise<LogStore> {
+  if (typeof store === 'function') return await store(directory, node, options);
+  const place = { directory, disk: await openDisk(directory), file: join(directory, 'log.db') };
+  return await store.open({ ...nodePlatform(), ...place, node, accept() {}, progress() {} }, options);
 }
 
 function sendReply(reply: Reply): void {

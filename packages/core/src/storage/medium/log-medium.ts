@@ -86,18 +86,30 @@ export interface LogMedium {
  *
  * @throws InvariantError if the entries are not consecutive, which means that some are lost.
  */
+export function outlineOf(head: LogHead, entries: Iterable<Entry>): LogOutline;
+/** Builds the outline from entries that are read asynchronously, as from a database cursor. It rejects where the other form throws. */
+export function outlineOf(head: LogHead, entries: AsyncIterable<Entry>): Promise<LogOutline>;
 export function outlineOf(
   { group, base, configuration, hardState }: LogHead,
-  entries: Iterable<Entry>,
-): LogOutline {
+  entries: Iterable<Entry> | AsyncIterable<Entry>,
+): LogOutline | Promise<LogOutline> {
   const log = new LogIndex<Entry>((entry) => (bringsConfiguration(entry) ? entry : null));
   log.rebase(base, configuration);
   const lengths: number[] = [];
-  for (const entry of entries) {
+  const add = (entry: Entry): void => {
     log.check({ entries: [entry] });
     log.append([entry]);
     lengths.push(entry.frame.length);
-  }
-  const { last, terms, configurations } = log;
-  return { group, base, last, terms, configurations, hardState, lengths };
+  };
+  const outline = (): LogOutline => {
+    const { last, terms, configurations } = log;
+    return { group, base, last, terms, configurations, hardState, lengths };
+  };
+  if (!(Symbol.iterator in entries)) return forEachOf(entries, add).then(outline);
+  for (const entry of entries) add(entry);
+  return outline();
+}
+
+async function forEachOf(entries: AsyncIterable<Entry>, visit: (entry: Entry) => void): Promise<void> {
+  for await (const entry of entries) visit(entry);
 }

@@ -7,109 +7,106 @@ import {
   fromHex,
   type GroupId,
   type HardState,
-  type Index,
-  joinFrames,
   jsonCodec,
-  LogState,
   type LogStore,
-  logOver,
+  NO_HARD_STATE,
   type OpenMode,
-  type PeerId,
-  type Random,
+  ORIGIN,
   readFrames,
   SmaltiError,
-  type StoreCallback,
   type StoreIdentity,
   toHex,
-  toIncarnation,
 } from '@smalti/core';
+import { type LogChange, type LogMedium, outlineOf, type StoreOver, storeOver } from '@smalti/core/storage';
 
-/**
- * The contents of the file. Each log is stored as its entry frames in hex: first the configuration entry that is active at the log's
- * base, then its entries.
- */
-interface Saved extends StoreIdentity {
-  readonly groups: readonly { group: GroupId; base: Cursor; hardState: HardState; log: string }[];
+/** The file's contents as JSON. Entries, including configuration entries, are stored as the hex of their frames. */
+interface Saved {
+  readonly identity: StoreIdentity | null;
+  readonly record: string;
+  readonly logs: Readonly<Record<GroupId, SavedLog>>;
 }
+interface SavedLog {
+  readonly base: Cursor;
+  readonly configuration: string;
+  readonly hardState: HardState;
+  readonly entries: readonly string[];
+}
+const EMPTY: SavedLog = { base: ORIGIN, configuration: '', hardState: NO_HARD_STATE, entries: [] };
 const savedCodec = jsonCodec<Saved>();
 
-/** The options that this store uses, out of those that a node passes to `plugins.logStore`. */
-export interface StoreOptions {
+/** The options that this store uses, out of those that a node passes to `plugins.logStore`. A database would use `directory` or `file`. */
+export interface StoreOptions extends Omit<StoreOver, 'plugin'> {
   readonly disk: Disk;
-  readonly random: Random;
-  readonly node: PeerId;
 }
 
-/** Stores a node's logs in one file. Every change replaces the file, so a crash leaves either the old or the new version. */
-export async function openStore({ disk, random, node }: StoreOptions): Promise<LogStore> {
+/** Opens a node's log store. `storeOver` adds batching, the order of callbacks and the check of the owner to the medium. */
+export async function openStore({ disk, ...given }: StoreOptions): Promise<LogStore> {
   // Lock first: a second process must not even read the data.
   const lock = await ask<DiskLock>((done) => disk.lock('lock', done)).catch(({ message }: Error) => {
     throw new SmaltiError('STORAGE_LOCKED', `${disk.location}: ${message}`);
   });
-  const saved = await load(disk);
-  if (saved !== null && saved.node !== node) {
-    await ask<void>((done) => lock.release(done));
-    throw new SmaltiError(
-      'STORAGE_FOREIGN',
-      `${disk.location} belongs to ${saved.node}, but this is ${node}`,
-    );
-  }
-  // A node that restarts with an empty disk gets a new incarnation, so the old incarnation's votes and acknowledgements do not count.
-  const identity = { node, incarnation: saved?.incarnation ?? toIncarnation(toHex(random.bytes(16))) };
-  const states = new Map(saved?.groups.map((each) => [each.group, stateOf(each)]));
-  let fault: SmaltiError | null = null;
-  let saving = Promise.resolve();
+  return await storeOver(fileMedium(disk, lock), { ...given, plugin: { name: 'tiny', version: '0.1.0' } });
+}
 
-  /** Calls `done` once all changes so far are durable. Callbacks run in the order of the calls. */
-  function save<T>(value: T, refused: SmaltiError | null, done: StoreCallback<T>): void {
-    saving = saving.then(async () => {
-      if (fault === null) await replace(disk, { ...identity, groups: [...states].map(savedOf) }).catch(fail);
-      done(fault ?? refused, value);
-    });
-  }
-
-  /** Fails the store permanently, because the state on disk is unknown. The node then stops. */
-  function fail({ message }: Error): void {
-    fault = new SmaltiError('STORAGE_FAILED', `${disk.location}: ${message}`, { outcome: 'unknown' });
-  }
-
+/** Keeps all logs in one file. Every commit replaces the file, so a crash leaves either the old or the new version. */
+function fileMedium(disk: Disk, lock: DiskLock): LogMedium {
+  let saved: Saved = { identity: null, record: '', logs: {} };
   return {
-    descriptor: { name: 'tiny', version: '0.1.0', contract: 'log-store', contractVersion: 1 },
-    identity,
-    durable: true,
-    get groups() {
-      return [...states.keys()];
+    location: disk.location,
+    async load() {
+      saved = (await readSaved(disk)) ?? saved;
+      const { identity, record, logs } = saved;
+      const outlines = Object.entries(logs).map(([group, log]) => {
+        const configuration = readFrames(fromHex(log.configuration))[0] ?? null;
+        const entries = readFrames(fromHex(log.entries.join('')));
+        // For a database cursor, pass an asynchronous iterable and await the result.
+        return outlineOf({ ...log, group: group as GroupId, configuration }, entries);
+      });
+      return identity && { identity, record: fromHex(record), logs: outlines };
     },
-    openGroup(group, done) {
-      const state = states.get(group) ?? new LogState();
-      states.set(group, state);
-      save(logOver(group, state, save), null, done);
+    // The changes must be atomic, and durable when the promise resolves.
+    async commit(changes) {
+      const next = changes.reduce(after, saved);
+      await replaceSaved(disk, next);
+      saved = next;
     },
-    onFault() {},
-    close: (done) =>
-      save(undefined, null, (error) => {
-        fault ??= new SmaltiError('STORAGE_CLOSED', 'the store is closed');
-        lock.release(() => done(error));
-      }),
+    async read(group, first, last) {
+      const { base, entries } = saved.logs[group] ?? EMPTY;
+      return readFrames(fromHex(entries.slice(first - base.index - 1, last - base.index).join('')));
+    },
+    makeRoom: (bytes) => writeNew(disk, new Uint8Array(bytes)),
+    close: () => ask<void>((done) => lock.release(done)),
   };
 }
 
-function savedOf([group, state]: readonly [GroupId, LogState]): Saved['groups'][number] {
-  const { base, hardState, configurations, last } = state;
-  const entries = state.read(1 as Index, last.index, Number.POSITIVE_INFINITY);
-  const all = [...configurations.filter(({ index }) => index <= base.index), ...entries];
-  return { group, base, hardState, log: toHex(joinFrames(all)) };
+/** Returns the contents to save after a change. */
+function after(saved: Saved, change: LogChange): Saved {
+  if (change.kind === 'identity') return { ...saved, identity: change.identity };
+  if (change.kind === 'record') return { ...saved, record: toHex(change.bytes) };
+  const log = logAfter(saved.logs[change.group] ?? EMPTY, change);
+  return { ...saved, logs: { ...saved.logs, [change.group]: log } };
 }
 
-function stateOf({ base, hardState, log }: Saved['groups'][number]): LogState {
-  const state = new LogState();
-  const entries = readFrames(fromHex(log));
-  state.reset(base, hardState, entries.find(({ index }) => index <= base.index) ?? null);
-  state.write({ entries: entries.filter(({ index }) => index > base.index) });
-  return state;
+function logAfter(log: SavedLog, change: LogChange): SavedLog {
+  const { base, entries } = log;
+  switch (change.kind) {
+    case 'append':
+      return { ...log, entries: [...entries, ...change.entries.map(({ frame }) => toHex(frame))] };
+    case 'truncate':
+      return { ...log, entries: entries.slice(0, change.from - base.index - 1) };
+    case 'hard-state':
+      return { ...log, hardState: change.hardState };
+    case 'base': {
+      const left = entries.slice(Math.max(0, change.base.index - base.index));
+      const configuration = change.configuration === null ? '' : toHex(change.configuration.frame);
+      return { ...log, base: change.base, configuration, entries: left };
+    }
+    default:
+      return log;
+  }
 }
 
-async function load(disk: Disk): Promise<Saved | null> {
+async function readSaved(disk: Disk): Promise<Saved | null> {
   const names = await ask<readonly string[]>((done) => disk.list('', done));
   if (!names.includes('store')) return null;
   const file = await ask<DiskFile>((done) => disk.open('store', 'existing', done));
@@ -120,14 +117,18 @@ async function load(disk: Disk): Promise<Saved | null> {
 }
 
 /** Writes a new file and renames it over the old one. The rename is durable only after the directory is synced. */
-async function replace(disk: Disk, saved: Saved): Promise<void> {
+async function replaceSaved(disk: Disk, saved: Saved): Promise<void> {
+  await writeNew(disk, savedCodec.encode(saved));
+  await ask<void>((done) => disk.rename('new', 'store', done));
+  await ask<void>((done) => disk.syncDirectory('', done));
+}
+
+async function writeNew(disk: Disk, bytes: Uint8Array): Promise<void> {
   const open = (mode: OpenMode) => ask<DiskFile>((done) => disk.open('new', mode, done));
   const file = await open('existing').catch(() => open('create'));
   await ask<void>((done) => file.truncate(0, done));
-  await ask<void>((done) => file.writeAndSync(0, savedCodec.encode(saved), done));
+  await ask<void>((done) => file.writeAndSync(0, bytes, done));
   await ask<void>((done) => file.close(done));
-  await ask<void>((done) => disk.rename('new', 'store', done));
-  await ask<void>((done) => disk.syncDirectory('', done));
 }
 
 function ask<T>(submit: (done: DiskCallback<T>) => void): Promise<T> {
