@@ -607,6 +607,9 @@ importers:
 
   packages/compliance:
     dependencies:
+      '@smalti/platform-node':
+        specifier: workspace:^
+        version: link:../platform-node
       '@smalti/raft':
         specifier: workspace:^
         version: link:../raft
@@ -1692,9 +1695,9 @@ importers:
       '@smalti/config':
         specifier: workspace:^
         version: link:../config
-      '@smalti/platform-node':
+      '@smalti/simulator':
         specifier: workspace:^
-        version: link:../../packages/platform-node
+        version: link:../../packages/simulator
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2
