@@ -13,6 +13,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { partsOf, writeArchive } from '@smalti/backup';
+import { THOROUGH } from '@smalti/config/thorough';
 import {
   type Entry,
   EntryKind,
@@ -326,7 +327,7 @@ describe('with store plugins that write whenever they open', () => {
     expect(filesIn(dir)).toEqual(stopped);
   });
 
-  it('changes nothing if the directory was written by another store', async () => {
+  it.runIf(THOROUGH)('changes nothing if the directory was written by another store', async () => {
     rmSync(data, { recursive: true });
     cpSync(made, data, { recursive: true });
     const before = filesIn(dir);
@@ -334,7 +335,7 @@ describe('with store plugins that write whenever they open', () => {
     expect(filesIn(dir)).toEqual(before);
   });
 
-  it('does not write through a symbolic link, or follow one in circles', async () => {
+  it.runIf(THOROUGH)('does not write through a symbolic link, or follow one in circles', async () => {
     const elsewhere = join(dir, 'other disk');
     renameSync(join(data, 'db'), elsewhere);
     symlinkSync(elsewhere, join(data, 'db'), 'junction');
@@ -344,7 +345,7 @@ describe('with store plugins that write whenever they open', () => {
     expect(filesIn(elsewhere)).toEqual(before);
   });
 
-  it('names the damaged file in the data directory, and not its copy', async () => {
+  it.runIf(THOROUGH)('names the damaged file in the data directory, and not its copy', async () => {
     flip(join('db', 'data', 'identity'), 20);
     const { code, out } = await doctor(data, false, rewriting);
     expect(code).toBe(1);
@@ -352,7 +353,7 @@ describe('with store plugins that write whenever they open', () => {
     expect(out).not.toContain(temporary);
   });
 
-  it.skipIf(process.platform === 'win32')(
+  it.runIf(THOROUGH && process.platform !== 'win32')(
     'does not copy the files of the state machine, and copies nothing if the rest does not fit',
     async () => {
       mkdirSync(join(data, 'machine-state'));
@@ -368,14 +369,14 @@ describe('with store plugins that write whenever they open', () => {
     },
   );
 
-  it('refuses a temporary folder inside the data directory', async () => {
+  it.runIf(THOROUGH)('refuses a temporary folder inside the data directory', async () => {
     for (const name of ['TMPDIR', 'TEMP']) vi.stubEnv(name, join(data, 'db'));
     const before = filesIn(dir);
     await expect(examine()).rejects.toThrow('inside the data directory');
     expect(filesIn(dir)).toEqual(before);
   });
 
-  it('passes the original directory to a store that keeps its data elsewhere', async () => {
+  it.runIf(THOROUGH)('passes the original directory to a store that keeps its data elsewhere', async () => {
     const originals: unknown[] = [];
     const logStore: typeof rewriting.logStore = (context) => {
       originals.push(context.copyOf);

@@ -13,6 +13,7 @@ import {
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { FIRST } from '@smalti/config/certificates';
+import { THOROUGH } from '@smalti/config/thorough';
 import {
   type Entry,
   EntryKind,
@@ -339,17 +340,20 @@ it('writes nothing in a dry run, not even to the lock files of a killed node', a
 });
 
 describe('with store plugins that write whenever they open', () => {
-  it('refuses the directory of a running node, and changes nothing in a dry run', async () => {
-    await convertToRewriting(settings.data, GROUP);
-    const stop = await lockDirectory(settings.data, NODE_LOCK, 'a node');
-    for (const into of [null, settings.into])
-      await expect(recover({ plugins: rewriting, into })).rejects.toMatchObject({ code: 'STORAGE_LOCKED' });
-    await stop();
-    const before = filesIn(dir);
-    const { out } = await recover({ plugins: rewriting, into: null });
-    expect(JSON.parse(out)).toMatchObject({ words: WORDS });
-    expect(filesIn(dir)).toEqual(before);
-  });
+  it.runIf(THOROUGH)(
+    'refuses the directory of a running node, and changes nothing in a dry run',
+    async () => {
+      await convertToRewriting(settings.data, GROUP);
+      const stop = await lockDirectory(settings.data, NODE_LOCK, 'a node');
+      for (const into of [null, settings.into])
+        await expect(recover({ plugins: rewriting, into })).rejects.toMatchObject({ code: 'STORAGE_LOCKED' });
+      await stop();
+      const before = filesIn(dir);
+      const { out } = await recover({ plugins: rewriting, into: null });
+      expect(JSON.parse(out)).toMatchObject({ words: WORDS });
+      expect(filesIn(dir)).toEqual(before);
+    },
+  );
 
   it('keeps nodes out of the old directory while it reads the copy, and leaves the files of its stores unchanged', async () => {
     await convertToRewriting(settings.data, GROUP);
