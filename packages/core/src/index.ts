@@ -177,6 +177,9 @@ export {
   isOptionsObject,
   type OptionNames,
 } from './options/known-options.ts';
+export { checkedLogStore } from './plugin/checked-log-store.ts';
+export { checkedSnapshotStore } from './plugin/checked-snapshot-store.ts';
+export { checkedTransport } from './plugin/checked-transport.ts';
 export {
   CONTRACTS,
   type ContractName,
@@ -184,6 +187,7 @@ export {
   type PluginDescriptor,
   PluginMismatch,
 } from './plugin/descriptor.ts';
+export type { GuardPorts } from './plugin/plugin-guard.ts';
 export {
   checkedCodec,
   isBytes,

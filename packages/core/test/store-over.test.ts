@@ -197,3 +197,35 @@ describe('outlineOf', () => {
     expect(isClosed).toBe(true);
   });
 });
+
+describe('a medium that breaks its contract', () => {
+  const open = (members: object) =>
+    storeOver(Object.assign(new HeldMedium(), members), {
+      node: toPeerId('n1'),
+      scheduler: { endOfTurn: (work) => setImmediate(work) },
+      random: { bytes: (length) => new Uint8Array(length) } as Random,
+      plugin: { name: 'held', version: '0.0.0' },
+    });
+  const identity = { node: 'n1', incarnation: '00' };
+
+  it.each([
+    [{ logs: [] }, 'identity is undefined'],
+    [{ identity, logs: [Promise.resolve()] }, 'logs[0] is an instance of Promise'],
+    [{ identity, logs: [{ group: GROUP, base: { index: '0', term: 0 } }] }, 'logs[0].base.index is a string'],
+  ])('is named if load gives a wrong result, even if close is synchronous (%#)', async (kept, text) => {
+    await expect(open({ load: async () => kept, close() {} })).rejects.toThrow(
+      `load of the medium returned an invalid value: ${text}`,
+    );
+  });
+
+  it.each([
+    [async () => undefined, 'read of the medium returned an invalid value'],
+    [() => Promise.reject(new Error('planted')), 'read failed: planted'],
+  ])('is named if read fails (%#)', async (read, text) => {
+    const store = await open({ read, close() {} });
+    const log = await reported<GroupLog>((done) => store.openGroup(GROUP, done));
+    await reported<void>((done) => log.write({ entries: commands(1, 3) }, done));
+    await expect(reported((done) => log.read(1 as Index, 3 as Index, 1_000, done))).rejects.toThrow(text);
+    await reported<void>((done) => store.close(done));
+  });
+});

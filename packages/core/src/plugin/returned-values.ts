@@ -42,7 +42,8 @@ export function wrongResult(method: string, result: unknown, expected: string): 
   return new PluginMismatch('PLUGIN_MISMATCH', text, { details: { method } });
 }
 
-function describeType(value: unknown): string {
+/** Describes a value for a message, without revealing its content. */
+export function describeType(value: unknown): string {
   if (value === undefined || value === null || typeof value === 'number' || typeof value === 'boolean')
     return String(value);
   if (Array.isArray(value)) return `an array of length ${value.length}`;

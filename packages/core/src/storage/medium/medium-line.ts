@@ -3,7 +3,7 @@ import type { Scheduler } from '../../ports/clock.ts';
 import type { GroupId } from '../../vocabulary/ids.ts';
 import type { StoreCallback } from '../log-store.ts';
 import type { LogChange, LogMedium } from './log-medium.ts';
-import { closed, storageErrorOf } from './medium-errors.ts';
+import { closed, closeQuietly, storageErrorOf } from './medium-errors.ts';
 
 /** A submitted operation, which is already visible but not yet durable. */
 export interface Submitted {
@@ -15,6 +15,7 @@ export interface Submitted {
 }
 
 interface QueuedCall {
+  readonly method: keyof LogMedium;
   readonly ask: () => Promise<unknown>;
   readonly done: StoreCallback<never>;
 }
@@ -56,8 +57,8 @@ export class MediumLine {
    * Queues a call to the storage backend (medium). The call runs before all changes that are still queued, and before any that are
    * submitted later.
    */
-  ask<T>(ask: () => Promise<T>, done: StoreCallback<T>): void {
-    this.#calls.push({ ask, done });
+  ask<T>(method: keyof LogMedium, ask: () => Promise<T>, done: StoreCallback<T>): void {
+    this.#calls.push({ method, ask, done });
     this.#wake();
   }
 
@@ -78,8 +79,7 @@ export class MediumLine {
   close(done: StoreCallback): void {
     const close = (): void => {
       this.#end ??= closed(`the store at ${this.medium.location}`);
-      // Everything acknowledged is already durable, so an error on closing can be ignored.
-      this.#closing ??= this.medium.close().catch(() => {});
+      this.#closing ??= closeQuietly(this.medium);
       void this.#closing.then(() => this.defer(() => done(null)));
     };
     this.submit({ changes: [], done: close });
@@ -101,14 +101,14 @@ export class MediumLine {
     this.#working = false;
   }
 
-  async #answer({ ask, done }: QueuedCall): Promise<void> {
-    const { error, value } = await this.#call(ask);
+  async #answer({ method, ask, done }: QueuedCall): Promise<void> {
+    const { error, value } = await this.#call(method, ask);
     await this.#turn(() => done(error, value as never));
   }
 
   async #commit(batch: readonly Submitted[]): Promise<void> {
     const changes = withoutSupersededStates(batch.flatMap((submitted) => submitted.changes));
-    const { error } = await this.#call(async () => {
+    const { error } = await this.#call('commit', async () => {
       if (changes.length > 0) await this.medium.commit(changes);
     });
     await this.#turn(() => {
@@ -119,12 +119,12 @@ export class MediumLine {
     });
   }
 
-  async #call<T>(call: () => Promise<T>): Promise<Answer<T>> {
+  async #call<T>(method: keyof LogMedium, call: () => Promise<T>): Promise<Answer<T>> {
     let error = this.#end;
     try {
       if (error === null) return { error, value: await call() };
     } catch (thrown) {
-      error = storageErrorOf(thrown, this.medium.location);
+      error = storageErrorOf(thrown, this.medium.location, method);
       if (error.code !== 'STORAGE_FULL') this.#end = error;
     }
     return { error, value: undefined as T };

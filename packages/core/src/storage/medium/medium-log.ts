@@ -1,6 +1,8 @@
 import type { Entry } from '../../entry/entry.ts';
 import { invariant } from '../../errors/invariant.ts';
 import { SmaltiError } from '../../errors/smalti-error.ts';
+import { withShape } from '../../plugin/shapes.ts';
+import { ENTRIES } from '../../plugin/stored-shapes.ts';
 import type { Cursor, Index, Term } from '../../vocabulary/cursor.ts';
 import type { GroupId } from '../../vocabulary/ids.ts';
 import type { GroupLog, HardState, LogWrite, StoreCallback, TermStart } from '../log-store.ts';
@@ -87,16 +89,17 @@ export class MediumLog implements GroupLog {
     }
     const read = async (): Promise<readonly Entry[]> => {
       const entries = await medium.read(this.group, from, kept);
+      withShape(entries, ENTRIES, `read of ${medium.location}`);
       const isWhole = entries.length === kept - from + 1 && entries[0]?.index === from;
       invariant(isWhole, `expected entries ${from} to ${kept} of ${this.group}, but found ${entries.length}`);
       return [...entries, ...fresh];
     };
-    this.#line.ask(read, done);
+    this.#line.ask('read', read, done);
   }
 
   probe(bytes: number, done: StoreCallback): void {
     if (this.#refused(done)) return;
-    this.#line.ask(() => this.#line.medium.makeRoom(bytes), done);
+    this.#line.ask('makeRoom', () => this.#line.medium.makeRoom(bytes), done);
   }
 
   close(done: StoreCallback): void {

@@ -2,6 +2,8 @@ import { toHex } from '../../codec/hex.ts';
 import { invariant } from '../../errors/invariant.ts';
 import { SmaltiError } from '../../errors/smalti-error.ts';
 import { CONTRACTS, type PluginDescriptor } from '../../plugin/descriptor.ts';
+import { withShape } from '../../plugin/shapes.ts';
+import { KEPT_LOGS } from '../../plugin/stored-shapes.ts';
 import type { Scheduler } from '../../ports/clock.ts';
 import type { Random } from '../../ports/random.ts';
 import { ORIGIN } from '../../vocabulary/cursor.ts';
@@ -15,7 +17,7 @@ import {
   type StoreIdentity,
 } from '../log-store.ts';
 import { type KeptLogs, type LogChange, type LogMedium, outlineOf } from './log-medium.ts';
-import { storageErrorOf } from './medium-errors.ts';
+import { closeQuietly, storageErrorOf } from './medium-errors.ts';
 import { MediumLine } from './medium-line.ts';
 import { MediumLog } from './medium-log.ts';
 import { OutlinedLog } from './outlined-log.ts';
@@ -36,19 +38,23 @@ export interface StoreOver {
  * that are not yet durable. It batches changes while the medium is busy, calls callbacks in order, and rolls back changes that a full
  * medium rejects.
  *
- * Rejects with `STORAGE_FOREIGN` if the medium belongs to another node, or with the medium's error. In both cases it closes the medium.
+ * Rejects with `STORAGE_FOREIGN` if the medium belongs to another node, with `PLUGIN_MISMATCH` if the result of `load` has the wrong shape, or with
+ * the medium's error. In each case it closes the medium.
  */
 export async function storeOver(medium: LogMedium, given: StoreOver): Promise<LogStore> {
+  let method: keyof LogMedium = 'load';
   try {
-    const kept = (await medium.load()) ?? (await begin(medium, given));
+    const loaded = withShape(await medium.load(), KEPT_LOGS, `load of ${medium.location}`) ?? null;
+    if (loaded === null) method = 'commit';
+    const kept = loaded ?? (await begin(medium, given));
     const { node } = kept.identity;
     if (node === given.node)
       return new MediumStore(new MediumLine(medium, given.scheduler), kept, given.plugin);
     const text = `${medium.location} belongs to node ${node}, but this node is ${given.node}: give each node its own storage`;
     throw new SmaltiError('STORAGE_FOREIGN', text, { details: { owner: node, node: given.node } });
   } catch (error) {
-    await medium.close().catch(() => {});
-    throw storageErrorOf(error, medium.location);
+    await closeQuietly(medium);
+    throw storageErrorOf(error, medium.location, method);
   }
 }
 

@@ -1,0 +1,52 @@
+import type { Manifest, PartName, SnapshotLease, SnapshotStore } from '../storage/snapshot-store.ts';
+import { checkDescriptor } from './descriptor.ts';
+import { type GuardPorts, PluginGuard } from './plugin-guard.ts';
+import { ANYTHING, BYTES, FLAG, FUNCTION, fields, listOf, optional, orNull, withShape } from './shapes.ts';
+import { StoreMethod, watchFaults } from './store-calls.ts';
+import { MANIFEST } from './stored-shapes.ts';
+
+const PART = orNull(BYTES);
+const LEASE = fields({ release: FUNCTION });
+const NO_LEASE: SnapshotLease = { root: null, renew() {}, release() {} };
+const NO_PART = '0'.repeat(64) as PartName;
+
+/**
+ * Returns a snapshot store that calls `store` and checks all its results, as {@link checkedLogStore} does for a log store.
+ *
+ * @throws PluginMismatch if the descriptor, a property, or the result of `manifests` or `has` is invalid.
+ */
+export function checkedSnapshotStore(store: SnapshotStore, ports: GuardPorts): SnapshotStore {
+  const { descriptor } = store;
+  checkDescriptor(descriptor, 'snapshot-store');
+  const guard = new PluginGuard(descriptor, ports);
+  const durable = guard.property(store, '', 'durable', optional(FLAG))();
+  const method = (key: keyof SnapshotStore) => new StoreMethod(guard, store, '', key);
+  const [get, put, commit] = [method('get'), method('put'), method('commit')];
+  const [drop, close] = [method('drop'), method('close')];
+  const manifests = guard.query(store, '', 'manifests', listOf(MANIFEST), (): readonly Manifest[] => []);
+  const has = guard.query(store, '', 'has', ANYTHING, () => false);
+  const lease = guard.query(store, '', 'lease', LEASE, () => NO_LEASE);
+  // A restore decides by these methods which checkpoints it drops, so wrong ones must be found before.
+  manifests();
+  has(NO_PART);
+  return {
+    descriptor,
+    ...(durable === undefined ? {} : { durable }),
+    manifests,
+    has,
+    get: (name, done) => get.call([name], done, (bytes, method) => withShape(bytes, PART, method, 'gave')),
+    put: (parts, done) => put.call([parts], done),
+    commit: (manifest, done) => commit.call([manifest], done),
+    drop: (anchor, done) => drop.call([anchor], done),
+    lease(root, untilMs) {
+      const held = lease(root, untilMs);
+      return {
+        root,
+        renew: guard.command(held, 'lease.', 'renew'),
+        release: guard.command(held, 'lease.', 'release'),
+      };
+    },
+    onFault: (listener) => watchFaults(guard, store, listener),
+    close: (done) => close.call([], done),
+  };
+}
