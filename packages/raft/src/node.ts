@@ -2,6 +2,9 @@ import {
   type AnyStateMachine,
   type BootNonce,
   checkDescriptor,
+  checkedLogStore,
+  checkedSnapshotStore,
+  checkedTransport,
   type GroupId,
   type GroupLog,
   type Incarnation,
@@ -31,6 +34,7 @@ import { checkStrategies, requireInstalling } from './catch-up/strategy-codecs.t
 import { type Restored, restore } from './checkpoints/restore.ts';
 import { refuseHiddenLog, refuseOtherMachine } from './founding/hidden-log.ts';
 import { StoredClusters } from './founding/stored-clusters.ts';
+import { checkedHooks } from './group/checked-hooks.ts';
 import { GroupFacade } from './group/group.ts';
 import { GroupRuntime } from './group/runtime.ts';
 import { settled } from './group/settled.ts';
@@ -52,8 +56,6 @@ const LOG_STAYS =
  * @throws PluginMismatch `PLUGIN_MISMATCH` if the store or the transport is not a compatible plugin of that kind.
  */
 export function createNode(options: NodeOptions): SmaltiNode {
-  checkDescriptor(options.store.descriptor, 'log-store');
-  checkDescriptor(options.transport.descriptor, 'transport');
   return new Node(options);
 }
 
@@ -77,7 +79,15 @@ class Node implements SmaltiNode {
   /** Serializes the opening and closing of logs. */
   #line: Promise<unknown> = Promise.resolve();
 
-  constructor(options: NodeOptions) {
+  constructor(given: NodeOptions) {
+    const options: NodeOptions = {
+      ...given,
+      store: checkedLogStore(given.store, given.platform),
+      transport: checkedTransport(given.transport, given.platform, (error) => {
+        if (this.#closing === null) this.#stop(error);
+        else given.platform.logger.error(error.message, { code: error.code });
+      }),
+    };
     this.#options = options;
     this.#clusters = new StoredClusters(options.store, options.platform.hasher);
     const { clock, random } = options.platform;
@@ -146,6 +156,7 @@ class Node implements SmaltiNode {
     const named = namedPeers(join.peers ?? {});
     const bootstrap = join.bootstrap ?? false;
     const { preference = 'normal', policy = autopilot() } = join;
+    const hooks = checkedHooks({ ...join, policy }, platform.logger);
     const contacts = contactsOf(join);
     const { discovery = null, autoInit = false, voters = null, ephemeral = false } = join;
     checkDiscovery(join);
@@ -158,7 +169,13 @@ class Node implements SmaltiNode {
     const timing = timingOf(join.timing);
     const leaseMs = leaseOf(join.reads, timing);
     const limits = limitsOf(join.limits, transport.maxMessageBytes);
-    const checkpoints = join.checkpoints === undefined ? null : checkpointsOf(join.checkpoints, store);
+    const checkpoints =
+      join.checkpoints === undefined
+        ? null
+        : checkpointsOf(
+            { ...join.checkpoints, store: checkedSnapshotStore(join.checkpoints.store, platform) },
+            store,
+          );
     if (checkpoints?.cutsLog === false) platform.logger.warn(LOG_STAYS);
     refuseOtherMachine(join, slot, this.#marks.recipes);
     const isNew = !store.groups.includes(slot);
@@ -192,14 +209,13 @@ class Node implements SmaltiNode {
       log,
       marks: this.#marks,
       machine: join.machine,
-      preparer: join.preparer,
+      ...hooks,
       sync: join.sync,
       namedBy: signatures.strategies,
       keys: acceptedKeys(join.keys),
       groups,
       named,
       bootstrap,
-      bootstrapWarning: join.bootstrapWarning,
       restored: join.restored,
       leadsAloneAtOnce:
         join.leadAloneAtOnce === true &&
@@ -214,10 +230,7 @@ class Node implements SmaltiNode {
       voters,
       ephemeral,
       ticket: join.ticket,
-      checkJoiner: join.checkJoiner,
       preference,
-      policy,
-      ordered: join.ordered ?? null,
       holds: (other) => this.#clusters.holds(other, slot),
       cluster,
       timing,

@@ -138,7 +138,8 @@ export interface JoinOptions<Command, Query, Result> {
   readonly ticket?: string;
   /**
    * Authorizes joins. While this node leads, it grants a non-member's request to add members only if this callback resolves. If the callback rejects,
-   * the requester receives the error message and keeps asking. Members are never checked again, and may add any node. Default: no check.
+   * the requester receives the error message and keeps asking. A result of false
+   * refuses the request too. Members are never checked again, and may add any node. Default: no check.
    *
    * @param ticket the requester's option `ticket`, or an empty string.
    */

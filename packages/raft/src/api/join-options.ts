@@ -7,6 +7,7 @@ import {
   type Hasher,
   isAddress,
   MAX_ADDRESS_BYTES,
+  missingMethod,
   type NetworkId,
   type PeerId,
   SmaltiError,
@@ -145,6 +146,7 @@ export function checkDiscovery<C, Q, R>(
     return;
   }
   checkDescriptor(discovery.descriptor, 'discovery');
+  if (typeof discovery.lookup !== 'function') throw missingMethod(`lookup of ${discovery.descriptor.name}`);
   if (!bootstrap && Object.keys(peers).length === 0) return;
   const text =
     'option discovery cannot be combined with peers or bootstrap: call members.init() once instead';

@@ -68,7 +68,7 @@ export class HostedProvider {
     try {
       this.#provider = host.gate.call(() => strategy.createProvider(this.#context));
       if (isPromise(this.#provider) || typeof this.#provider?.receive !== 'function') {
-        const text = `${codecs.name}: createProvider returned no provider`;
+        const text = `${codecs.name}: createProvider returned no provider: it must be synchronous, and return an object with a method receive`;
         throw new SmaltiError('PLUGIN_MISMATCH', text, { details: { strategy: codecs.name } });
       }
       this.#has = new Set(OPTIONAL.filter((method) => this.#provider[method] !== undefined));

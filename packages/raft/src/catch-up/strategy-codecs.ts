@@ -1,4 +1,12 @@
-import { type Codec, checkDescriptor, SmaltiError, type StateSync } from '@smalti/core';
+import {
+  type Codec,
+  checkDescriptor,
+  checkedCodec,
+  missingMethod,
+  SmaltiError,
+  type StateSync,
+  synchronous,
+} from '@smalti/core';
 import { MAX_STRATEGIES, MAX_VERSIONS } from './bounds.ts';
 import type { SyncOffer } from './port.ts';
 
@@ -59,6 +67,8 @@ export function checkStrategies(strategies: readonly AnyStateSync[]): void {
       bad(`${name}: the wire versions are ${range}, but must be ${rule}`, { name, wireVersions });
     }
     if (typeof signature !== 'string' || signature === '') bad(`${name}: the signature is empty`, { name });
+    for (const method of ['messages', 'createProvider'] as const)
+      if (typeof strategy[method] !== 'function') throw missingMethod(`${method} of ${name}`);
   }
 }
 
@@ -84,12 +94,12 @@ export class StrategyCodecs {
     this.name = strategy.name;
     this.offer = Object.freeze({ strategy: this.name, min, max, signature: strategy.signature });
     for (let version = min; version <= max; version++) {
-      const codec = strategy.messages(version);
+      const codec = synchronous(strategy.messages(version), `messages of ${this.name}`);
       if (typeof codec?.encode !== 'function' || typeof codec.decode !== 'function') {
-        const text = `${this.name} declares message version ${version}, but has no codec for it`;
+        const text = `${this.name} declares message version ${version}, but its method messages returned no codec for it`;
         throw new SmaltiError('PLUGIN_MISMATCH', text, { details: { strategy: this.name, version } });
       }
-      this.#codecs.set(version, codec);
+      this.#codecs.set(version, checkedCodec(codec, `messages(${version})`, this.name));
     }
   }
 
@@ -101,9 +111,7 @@ export class StrategyCodecs {
   /** @throws RangeError if the message is longer than `most` bytes, or any error from the strategy's codec. */
   encode(version: number, message: unknown, most: number): Uint8Array {
     const bytes = this.#codecs.get(version)?.encode(message);
-    if (!(bytes instanceof Uint8Array)) {
-      throw new TypeError(`${this.name}: the codec of version ${version} did not return bytes`);
-    }
+    if (bytes === undefined) throw new RangeError(`${this.name} has no message version ${version}`);
     if (bytes.length > most) {
       throw new RangeError(
         `${this.name}: a message has ${bytes.length} bytes, but at most ${most} are allowed`,

@@ -1,4 +1,4 @@
-import type { Settled, Timer } from '@smalti/core';
+import { isThenable, type Settled, type Timer } from '@smalti/core';
 import {
   MAX_INBOX_BYTES,
   MAX_STARTED,
@@ -202,8 +202,7 @@ const nothing = (): void => {};
 
 /** Returns true for an unexpected promise, and suppresses its rejection so that it cannot crash the process. */
 export function isPromise(value: unknown): boolean {
-  if (typeof value !== 'object' || value === null) return false;
-  if (typeof (value as { then?: unknown }).then !== 'function') return false;
+  if (!isThenable(value)) return false;
   Promise.resolve(value).then(nothing, nothing);
   return true;
 }

@@ -1,4 +1,4 @@
-import type { ClusterId } from '@smalti/core';
+import { type ClusterId, wrongResult } from '@smalti/core';
 import type { GroupContext } from '../group/context.ts';
 
 /** Obtains the program's warning against an empty cluster, the option `bootstrapWarning`, and logs it. Bootstrap never waits for it. */
@@ -35,9 +35,16 @@ export class BootstrapWarning {
   }
 
   #whenObtained(use: (text: string) => void): void {
-    this.#obtain?.().then(
-      (text) => text !== null && use(text),
-      (error: unknown) => this.#context.note('warn', `option bootstrapWarning failed: ${String(error)}`),
-    );
+    const failed = (error: unknown): void =>
+      this.#context.note('warn', `option bootstrapWarning failed: ${String(error)}`);
+    if (this.#obtain === undefined) return;
+    try {
+      Promise.resolve(this.#obtain()).then((text) => {
+        if (typeof text === 'string') use(text);
+        else if (text !== null) failed(wrongResult('it', text, 'a string or null').message);
+      }, failed);
+    } catch (error) {
+      failed(error);
+    }
   }
 }

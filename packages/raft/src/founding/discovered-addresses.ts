@@ -1,4 +1,11 @@
-import { type Clock, type Discovery, isAddress, MAX_DISCOVERED_ADDRESSES, type Timer } from '@smalti/core';
+import {
+  type Clock,
+  type Discovery,
+  isAddress,
+  MAX_DISCOVERED_ADDRESSES,
+  type Timer,
+  wrongResult,
+} from '@smalti/core';
 import type { GroupContext } from '../group/context.ts';
 
 /** The timeout of one lookup, in milliseconds. */
@@ -72,7 +79,7 @@ export class DiscoveredAddresses {
     const isValid = (each: unknown): each is string =>
       typeof each === 'string' && each !== '' && isAddress(each);
     if (!Array.isArray(found) || !found.every(isValid))
-      throw new TypeError('its result is not a list of addresses');
+      throw wrongResult('lookup', found, 'a list of addresses');
     // Sort before truncating, so that all nodes keep the same addresses.
     return [...new Set(found)].sort().slice(0, MAX_DISCOVERED_ADDRESSES);
   }

@@ -7,6 +7,7 @@ import {
   membersOf,
   type PeerId,
   SmaltiError,
+  wrongResult,
 } from '@smalti/core';
 import { type GroupMessage, MAX_ADDRESSES } from '@smalti/wire';
 import { DEFAULT_TIMEOUT_MS } from '../api/defaults.ts';
@@ -194,7 +195,12 @@ export class MemberRequests {
     this.#checking.set(from, body);
     let refusal: string | null = null;
     try {
-      for (const id of addedBy(request)) await this.#tickets.checkJoiner?.(id, body.ticket ?? '');
+      for (const id of addedBy(request)) {
+        const result: unknown = await this.#tickets.checkJoiner?.(id, body.ticket ?? '');
+        // A check that was written as a predicate, or returns its error, must not admit a node that it meant to refuse.
+        if (result === false || result instanceof Error)
+          throw wrongResult('checkJoiner', result, 'nothing, and reject to refuse a node');
+      }
     } catch (error) {
       refusal = error instanceof Error ? error.message : String(error);
     }

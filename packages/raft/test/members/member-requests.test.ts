@@ -4,6 +4,7 @@ import type { GroupMessage } from '@smalti/wire';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { BLANK } from '../../src/group/context.ts';
 import { DepartureQueue } from '../../src/members/departure-queue.ts';
+import { bodyOfChange } from '../../src/members/member-codec.ts';
 import { MemberRequests } from '../../src/members/member-requests.ts';
 import { GroupMembers } from '../../src/members/members.ts';
 import { configuration, key, member } from '../engine/support/members.ts';
@@ -28,7 +29,7 @@ beforeEach(() => {
   refused = 'nobody else is there';
 });
 
-function requestsOf(first: MemberKey | null): MemberRequests {
+function requestsOf(first: MemberKey | null, tickets = {}): MemberRequests {
   leader = first;
   const context = {
     self: key('a'),
@@ -63,7 +64,7 @@ function requestsOf(first: MemberKey | null): MemberRequests {
     { isLeaving: () => true, isEphemeral: () => false },
     EVERY_MS,
   );
-  return new MemberRequests(context, EVERY_MS, places, planner, departures, {});
+  return new MemberRequests(context, EVERY_MS, places, planner, departures, tickets);
 }
 
 describe('a membership request', () => {
@@ -129,6 +130,26 @@ describe('a membership request', () => {
     requestsOf(first).received(key('c'), body);
     expect(output).toEqual([[key('c'), expect.objectContaining({ type: 'member-reply', id: 3, refusal })]]);
   });
+});
+
+it.each([
+  [undefined, 'admits', []],
+  [true, 'admits', []],
+  [false, 'refuses', ['ticket']],
+  [new Error('expired'), 'refuses', ['ticket']],
+])('a checkJoiner that resolves with %s %s the node', async (result, _, refusals) => {
+  const requests = requestsOf(key('a'), { checkJoiner: async () => result });
+  const changes = [bodyOfChange({ type: 'add', member: member('c') })];
+  requests.received(key('c'), {
+    type: 'member-request',
+    id: 3,
+    changes,
+    force: false,
+    transfer: false,
+    to: null,
+  });
+  await sim.settle();
+  expect(output.flatMap(([, body]) => Reflect.get(body, 'refusal') || [])).toEqual(refusals);
 });
 
 it.each([
