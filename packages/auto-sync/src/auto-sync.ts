@@ -23,7 +23,7 @@ export interface AutoSyncOptions {
  * signature includes each child's, so nodes with different children cannot use it together.
  *
  * @param strategies the children in order of preference, which breaks ties. The order does not affect the group id.
- * @throws SmaltiError `BAD_OPTION` for no strategies, more than 16, duplicate names, or an unknown `choose`.
+ * @throws SmaltiError `BAD_OPTION` for an item that is no strategy, no strategies, more than 16, duplicate names, or an unknown `choose`.
  *
  * @example
  * ```ts
@@ -43,6 +43,11 @@ export function autoSync(
       'BAD_OPTION',
       `autoSync: choose is ${String(choose)}, but must be cheapest or first`,
     );
+  }
+  const invalid = strategies.findIndex((each) => each?.wireVersions === undefined);
+  if (invalid !== -1) {
+    const text = `autoSync: item ${invalid} is not a sync strategy, because it has no wireVersions`;
+    throw new SmaltiError('BAD_OPTION', text);
   }
   const names = strategies.map(({ name }) => name);
   if (strategies.length === 0 || strategies.length > 16 || new Set(names).size < names.length) {

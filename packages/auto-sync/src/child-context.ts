@@ -24,15 +24,13 @@ export function childContext<Cx extends Outer>(outer: Cx, child: number, life: L
   const alive = (): void => {
     if (life.over) throw new SmaltiError('CONTEXT_REVOKED', 'this strategy has been abandoned');
   };
-  /** Wraps a method so that its callback, the last argument, is dropped once the child has ended. */
+  /** Wraps a method so that its callback, the last argument, is dropped once the child has ended. The runtime checks its result. */
   const guarded =
     (target: object, method: Callback): Callback =>
     (...args) => {
       alive();
       const done = args.at(-1) as Callback;
-      const guardedDone: Callback = (...results) => {
-        if (!life.over) done(...results);
-      };
+      const guardedDone: Callback = (...results) => (life.over ? undefined : done(...results));
       Reflect.apply(method, target, [...args.slice(0, -1), typeof done === 'function' ? guardedDone : done]);
     };
   const facade = (

@@ -1,4 +1,12 @@
-import { type AnyStateMachine, behind, type Codec, type StateSync } from '@smalti/core';
+import {
+  type AnyStateMachine,
+  behind,
+  type Codec,
+  checkedCodec,
+  isThenable,
+  type StateSync,
+  synchronous,
+} from '@smalti/core';
 
 /** A child strategy, with any message and machine types. */
 // biome-ignore lint/suspicious/noExplicitAny: contexts and messages go through to the strategy's own types
@@ -11,11 +19,18 @@ export interface ChildMessage {
   readonly message: unknown;
 }
 
+/** Returns the result of a child's method. @throws PluginMismatch if it is a promise. */
+export function atOnce<T>(strategy: AnyStrategy | undefined, method: string, result: T): T {
+  return isThenable(result) ? synchronous(result, `${method} of ${strategy?.name}`) : result;
+}
+
 /** Returns one codec for the messages of all child strategies. The codec prefixes each message with a byte that holds the child's index. */
 export function childCodec(strategies: readonly AnyStrategy[], version: number): Codec<ChildMessage> {
   const codecs = strategies.map((strategy) => {
     const { min, max } = strategy.wireVersions;
-    return strategy.messages(Math.min(max, Math.max(min, version))) as Codec<unknown>;
+    const own = Math.min(max, Math.max(min, version));
+    const codec = atOnce<Codec<unknown>>(strategy, 'messages', strategy.messages(own));
+    return checkedCodec(codec, `messages(${own})`, strategy.name);
   });
   const codecOf = (child: number | undefined): Codec<unknown> => {
     const codec = codecs[child ?? -1];

@@ -1,16 +1,16 @@
-import type {
-  Cursor,
-  Index,
-  PeerId,
-  ProviderPoll,
-  Settled,
-  Snapshot,
-  SyncContext,
-  SyncProvider,
-  SyncProviderContext,
+import {
+  type Cursor,
+  type Index,
+  type PeerId,
+  type ProviderPoll,
+  type Settled,
+  type Snapshot,
+  type SyncContext,
+  type SyncProvider,
+  type SyncProviderContext,
+  wrongResult,
 } from '@smalti/core';
-import { atOnce } from './at-once.ts';
-import type { AnyStrategy, ChildMessage, Machine } from './child.ts';
+import { type AnyStrategy, atOnce, type ChildMessage, type Machine } from './child.ts';
 import { childContext, tagOf } from './child-context.ts';
 
 type Context = SyncProviderContext<Machine, ChildMessage>;
@@ -18,6 +18,7 @@ type AnyProvider = SyncProvider<Machine, unknown>;
 
 /** Runs the providers of all children. If one throws, the others are still called before the error is rethrown. */
 export class AutoSyncProvider implements SyncProvider<Machine, ChildMessage> {
+  readonly #strategies: readonly AnyStrategy[];
   readonly #providers: readonly AnyProvider[];
   /** This hook is defined only if a child provider defines it, because the runtime calls the hook for every batch of commands. */
   readonly committed?: (at: Cursor, outer: Context) => void;
@@ -25,27 +26,47 @@ export class AutoSyncProvider implements SyncProvider<Machine, ChildMessage> {
   #known: { readonly outer: Context; readonly contexts: readonly never[] } | null = null;
 
   constructor(strategies: readonly AnyStrategy[], outer: SyncContext<Machine, ChildMessage>) {
-    this.#providers = strategies.map((strategy, i) =>
-      atOnce(strategy.createProvider(this.#contexts(outer as Context, strategies.length)[i] as never)),
-    );
+    this.#strategies = strategies;
+    this.#providers = strategies.map((strategy, i) => {
+      const cx = this.#contexts(outer as Context)[i] as never;
+      const provider = atOnce(strategy, 'createProvider', strategy.createProvider(cx));
+      if (typeof provider === 'object' && provider !== null) return provider;
+      throw wrongResult(`createProvider of ${strategy.name}`, provider, 'a provider');
+    });
     if (this.#providers.some((provider) => provider.committed !== undefined)) {
-      this.committed = (at, outer) => void this.#each(outer, (provider, cx) => provider.committed?.(at, cx));
+      this.committed = (at, outer) =>
+        void this.#each(outer, 'committed', (provider, cx) => provider.committed?.(at, cx));
     }
   }
 
   poll(outer: Context): ProviderPoll {
-    const answers = this.#each(outer, (provider, cx) => provider.poll?.(cx) ?? 'pending');
-    return answers.includes('again') ? 'again' : 'pending';
+    const answers = this.#each(outer, 'poll', (provider, cx) => provider.poll?.(cx) ?? 'pending');
+    if (answers.includes('again')) return 'again';
+    this.#check('poll', answers, "'pending' or 'again'", (answer) => answer === 'pending');
+    return 'pending';
   }
 
   receive({ child, message }: ChildMessage, sender: PeerId, outer: Context): boolean {
     const cx = this.#contexts(outer)[child] as never;
-    return atOnce(this.#providers[child]?.receive(message, sender, cx)) ?? false;
+    return (
+      atOnce(this.#strategies[child], 'receive', this.#providers[child]?.receive(message, sender, cx)) ??
+      false
+    );
   }
 
   /** Returns the lowest of the children's log compaction limits, or null if no child sets a limit. */
   safeToPrunePrefix(outer: Context): Index | null {
-    const words = this.#each(outer, (provider, cx) => provider.safeToPrunePrefix?.(cx) ?? null);
+    const words = this.#each(
+      outer,
+      'safeToPrunePrefix',
+      (provider, cx) => provider.safeToPrunePrefix?.(cx) ?? null,
+    );
+    this.#check(
+      'safeToPrunePrefix',
+      words,
+      'an index or null',
+      (word) => word === null || (typeof word === 'number' && word >= 0),
+    );
     const bounds = words.filter((word) => word !== null);
     return bounds.length === 0 ? null : (Math.min(...bounds) as Index);
   }
@@ -53,26 +74,38 @@ export class AutoSyncProvider implements SyncProvider<Machine, ChildMessage> {
   marker(bytes: Uint8Array, at: Cursor, snapshot: Snapshot | null, outer: Context): void {
     const child = bytes[0] ?? -1;
     const cx = this.#contexts(outer)[child] as never;
-    atOnce(this.#providers[child]?.marker?.(bytes.subarray(1), at, snapshot, cx));
+    atOnce(
+      this.#strategies[child],
+      'marker',
+      this.#providers[child]?.marker?.(bytes.subarray(1), at, snapshot, cx),
+    );
   }
 
   completed(tag: string, outcome: Settled, outer: Context): void {
     const { child, own } = tagOf(tag);
     const cx = this.#contexts(outer)[child] as never;
-    atOnce(this.#providers[child]?.completed?.(own, outcome, cx));
+    atOnce(this.#strategies[child], 'completed', this.#providers[child]?.completed?.(own, outcome, cx));
   }
 
   close(): void {
     this.#life.over = true;
-    for (const provider of this.#providers) atOnce(provider.close?.());
+    this.#each(null, 'close', (provider) => provider.close?.());
   }
 
-  #each<T>(outer: Context, work: (provider: AnyProvider, cx: never) => T): T[] {
+  /** @throws PluginMismatch naming the first child whose answer is invalid. */
+  #check<T>(method: string, answers: readonly T[], expected: string, isValid: (answer: T) => boolean): void {
+    const at = answers.findIndex((answer) => !isValid(answer));
+    if (at !== -1) throw wrongResult(`${method} of ${this.#strategies[at]?.name}`, answers[at], expected);
+  }
+
+  /** @param outer is null for a method that takes no context. */
+  #each<T>(outer: Context | null, method: string, work: (provider: AnyProvider, cx: never) => T): T[] {
     const answers: T[] = [];
     const faults: unknown[] = [];
     for (const [i, provider] of this.#providers.entries()) {
       try {
-        answers.push(atOnce(work(provider, this.#contexts(outer)[i] as never)));
+        const cx = (outer && this.#contexts(outer)[i]) as never;
+        answers.push(atOnce(this.#strategies[i], method, work(provider, cx)));
       } catch (error) {
         faults.push(error);
       }
@@ -81,9 +114,9 @@ export class AutoSyncProvider implements SyncProvider<Machine, ChildMessage> {
     return answers;
   }
 
-  #contexts(outer: Context, count = this.#providers.length): readonly never[] {
+  #contexts(outer: Context): readonly never[] {
     if (this.#known?.outer !== outer) {
-      const contexts = Array.from({ length: count }, (_, i) => childContext(outer, i, this.#life));
+      const contexts = this.#strategies.map((_, i) => childContext(outer, i, this.#life));
       this.#known = { outer, contexts };
     }
     return this.#known.contexts;

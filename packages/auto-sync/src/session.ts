@@ -10,9 +10,9 @@ import {
   type SyncFarewell,
   type SyncSession,
   type SyncSessionContext,
+  wrongResult,
 } from '@smalti/core';
-import { atOnce } from './at-once.ts';
-import type { AnyStrategy, ChildMessage, Machine } from './child.ts';
+import { type AnyStrategy, atOnce, type ChildMessage, type Machine } from './child.ts';
 import { childContext, type Life, tagOf } from './child-context.ts';
 
 type Context = SyncSessionContext<Machine, ChildMessage>;
@@ -65,9 +65,15 @@ export class AutoSyncSession implements SyncSession<Machine, ChildMessage> {
     if (way === null) return this.#ways.length > 0 ? 'pending' : this.#exhausted();
     let failed: SmaltiError;
     try {
-      const answer = atOnce(way.session.poll(way.cx));
-      if (answer === 'pending' || answer === 'again' || 'done' in answer) return answer;
-      if (!('failed' in answer)) throw new TypeError('its poll returned nothing');
+      const answer = atOnce(way.strategy, 'poll', way.session.poll(way.cx));
+      if (answer === 'pending' || answer === 'again') return answer;
+      if (typeof answer !== 'object' || answer === null || !('done' in answer || 'failed' in answer))
+        throw wrongResult(
+          `poll of ${way.strategy.name}`,
+          answer,
+          "'pending', 'again', { done } or { failed }",
+        );
+      if ('done' in answer) return answer;
       failed = answer.failed;
     } catch (error) {
       const text = `${way.strategy.name} threw: ${reasonOf(error)}`;
@@ -78,21 +84,24 @@ export class AutoSyncSession implements SyncSession<Machine, ChildMessage> {
 
   receive({ child, message }: ChildMessage, sender: PeerId, _: Context): void {
     for (const way of this.#ways)
-      if (way.child === child) atOnce(way.session.receive(message, sender, way.cx));
+      if (way.child === child) atOnce(way.strategy, 'receive', way.session.receive(message, sender, way.cx));
   }
 
   unreadable(sender: PeerId, _: Context): void {
-    for (const { session, cx } of this.#ways) atOnce(session.unreadable?.(sender, cx));
+    for (const { strategy, session, cx } of this.#ways)
+      atOnce(strategy, 'unreadable', session.unreadable?.(sender, cx));
   }
 
   buffer(position: Cursor, count: number, bytes: number, _: Context): void {
-    for (const { session, cx } of this.#ways) atOnce(session.buffer?.(position, count, bytes, cx));
+    for (const { strategy, session, cx } of this.#ways)
+      atOnce(strategy, 'buffer', session.buffer?.(position, count, bytes, cx));
   }
 
   completed(tag: string, outcome: Settled, _: Context): void {
     const { child, own } = tagOf(tag);
     for (const way of this.#ways)
-      if (way.child === child) atOnce(way.session.completed?.(own, outcome, way.cx));
+      if (way.child === child)
+        atOnce(way.strategy, 'completed', way.session.completed?.(own, outcome, way.cx));
   }
 
   close(closeContext: SyncFarewell<ChildMessage>): void {
@@ -109,7 +118,9 @@ export class AutoSyncSession implements SyncSession<Machine, ChildMessage> {
     const now = position.index >= outer.position.index ? position : outer.position;
     const most = Math.max(leaderCommit, outer.ceiling) as Index;
     try {
-      const session = atOnce(strategy.createSession(cx, now, most, entries));
+      const session = atOnce(strategy, 'createSession', strategy.createSession(cx, now, most, entries));
+      if (typeof session?.poll !== 'function')
+        throw wrongResult(`createSession of ${strategy.name}`, session, 'a session');
       return { child, strategy, session, cx, life, cost: null };
     } catch (error) {
       life.over = true;
@@ -121,7 +132,7 @@ export class AutoSyncSession implements SyncSession<Machine, ChildMessage> {
 
   /** Chooses a child once all have estimated their cost, or after an election timeout. */
   #choose(cx: Context): void {
-    for (const way of this.#ways) way.cost = way.session.estimate?.(way.cx) ?? null;
+    for (const way of this.#ways) way.cost = costOf(way, cx);
     const late = cx.clock.now() - this.#began >= cx.timing.electionMs;
     const open = this.#ways.filter(({ session, cost }) => session.estimate !== undefined && cost === null);
     if (open.length > 0 && !late) {
@@ -146,14 +157,14 @@ export class AutoSyncSession implements SyncSession<Machine, ChildMessage> {
   /** Falls back to the next untried child, or fails the session. */
   #failed(way: Way, failed: SmaltiError, cx: Context): SessionPoll {
     const { name } = way.strategy;
-    this.#failures.push(`${name}: ${failed.message}`);
+    this.#failures.push(`${name}: ${reasonOf(failed)}`);
     close(way, cx);
     this.#ways = [];
     const left = way.life.installing ? [] : this.#deps.order.filter((child) => !this.#tried.has(child));
     for (const child of left) {
       const next = this.#open(child, cx);
       if (next === null) continue;
-      this.#follow(next, `${name} failed: ${failed.message}`, cx);
+      this.#follow(next, `${name} failed: ${reasonOf(failed)}`, cx);
       return 'again';
     }
     return this.#exhausted(failed);
@@ -168,7 +179,23 @@ function reasonOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-function close({ life, session, child }: Way, closeContext: SyncFarewell<ChildMessage>): void {
+/** A child whose `estimate` fails counts as one that cannot run, so that the others still can. */
+function costOf(way: Way, cx: Context): SyncCost | null {
+  const { strategy, session } = way;
+  try {
+    const cost = atOnce(strategy, 'estimate', session.estimate?.(way.cx)) ?? null;
+    if (cost === null || typeof cost.impossible === 'string') return cost;
+    if (cost.impossible === null && typeof cost.bytes === 'number' && cost.bytes >= 0) return cost;
+    const expected = 'null, or { bytes, impossible } with a number and a string or null';
+    throw wrongResult(`estimate of ${strategy.name}`, cost, expected);
+  } catch (error) {
+    const impossible = `its estimate failed: ${reasonOf(error)}`;
+    if (way.cost?.impossible !== impossible) cx.logger.warn(`${strategy.name}: ${impossible}`);
+    return { bytes: 0, impossible };
+  }
+}
+
+function close({ life, strategy, session, child }: Way, closeContext: SyncFarewell<ChildMessage>): void {
   if (life.over) return;
   life.over = true;
   let isValid = true;
@@ -177,7 +204,7 @@ function close({ life, session, child }: Way, closeContext: SyncFarewell<ChildMe
     return closeContext.sendTo(peer, { child, message });
   };
   try {
-    atOnce(session.close?.({ sendTo }));
+    atOnce(strategy, 'close', session.close?.({ sendTo }));
   } finally {
     isValid = false;
   }

@@ -386,3 +386,57 @@ describe('the combined strategy', () => {
     expect(() => codec.decode(new Uint8Array(0))).toThrow(RangeError);
   });
 });
+
+describe('a child that breaks its contract', () => {
+  const broken = (members: object) => Object.assign(new Scripted('odd'), members);
+  const rejecting = () => Promise.reject(new Error('planted'));
+  const providerWith = (members: object) => {
+    const { sync, cx } = world([broken({ createProvider: () => members })]);
+    return { provider: sync.createProvider(cx as never), cx: cx as never };
+  };
+
+  it.each([rejecting, () => ({ bytes: 1n, impossible: null }), () => 5])(
+    'is passed over, with one warning, if its estimate is wrong (%#)',
+    (estimate) => {
+      const log = new Scripted('log');
+      const { poll, cx } = session(
+        broken({ createSession: () => ({ estimate, poll: () => 'pending' }) }),
+        log,
+      );
+      const warnings: string[] = [];
+      cx.logger.warn = (text) => void warnings.push(text);
+      poll();
+      log.cost = costs(900);
+      poll();
+      expect(log.polls).toBe(1);
+      expect(warnings).toEqual([expect.stringContaining('estimate of odd returned')]);
+    },
+  );
+
+  it.each([
+    [() => {}, 'createSession of odd returned undefined'],
+    [() => ({ poll() {} }), 'poll of odd returned undefined'],
+    [() => ({ poll: rejecting }), 'poll of odd returned a promise'],
+  ])('is named if its session is wrong (%#)', (createSession, text) => {
+    expect(session(broken({ createSession })).poll()).toMatchObject({
+      failed: { message: expect.stringContaining(text) },
+    });
+  });
+
+  it('is named if its provider is wrong', () => {
+    const { provider, cx } = providerWith({ poll: () => true, safeToPrunePrefix: () => true });
+    expect(() => provider.poll?.(cx)).toThrow('poll of odd returned true');
+    expect(() => provider.safeToPrunePrefix?.(cx)).toThrow('safeToPrunePrefix of odd returned true');
+    expect(() => providerWith(undefined as never)).toThrow('createProvider of odd returned undefined');
+  });
+
+  it('is named if its codec is wrong', () => {
+    const codec = world([broken({ messages: () => ({ encode: String, decode: rejecting }) })]).sync.messages(
+      1,
+    );
+    expect(() => codec.encode({ child: 0, message: 'text' })).toThrow('encode of odd returned a string');
+    expect(() => codec.decode(Uint8Array.of(0))).toThrow('decode of odd returned a promise');
+    expect(() => world([broken({ messages: rejecting })]).sync.messages(1)).toThrow('messages of odd');
+    expect(() => autoSync([(() => {}) as never])).toThrow('item 0 is not a sync strategy');
+  });
+});
