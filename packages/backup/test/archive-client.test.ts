@@ -12,7 +12,7 @@ it('a long listing counts as hanging only after ten seconds without an object', 
   archive.list = async function* (): AsyncGenerator<ArchiveObject, void> {
     for (const ms of [6_000, 6_000, 15_000]) {
       await new Promise<void>((resolve) => sim.schedule(ms, 'page', resolve));
-      yield { key: `at-${sim.now}`, bytes: 1 };
+      yield { key: `log/at-${sim.now}`, bytes: 1 };
     }
   };
   const client = new ArchiveClient(archive, { ...sim.node('n1').ports, hasher });
@@ -65,4 +65,30 @@ it('a refused write counts as done only if the store has the same bytes', async 
   await client.put('locked', Uint8Array.of(1, 2), signal);
   await expect(client.put('locked', Uint8Array.of(1), signal)).rejects.toThrow('is locked');
   await expect(client.put('new', Uint8Array.of(1, 2), signal)).rejects.toThrow('is locked');
+});
+
+const listing = (object: unknown) =>
+  async function* () {
+    yield object;
+  };
+
+it.each([
+  ['get', async () => undefined, 'undefined'],
+  ['get', async () => 'text', 'a string'],
+  ['get', async () => new Uint8Array(10), 'an instance of Uint8Array, but must return the 2 bytes'],
+  ['list', () => Promise.reject(new Error('planted')), 'an instance of Promise'],
+  ['list', listing('log/a'), 'a string, but must return objects'],
+  ['list', listing({ key: 'a', bytes: 1 }), 'a string, but must return whole keys'],
+  ['list', listing({ key: 'log/a', size: 1 }), 'undefined, but must return a number in bytes'],
+  ['list', listing({ key: 'log/a', bytes: 1, storedAt: 'today' }), 'a string, but must return a number of'],
+])('a wrong result of %s fails at once, and names the method (%#)', async (method, replacement, text) => {
+  const sim = new Simulation({ microtaskTurns: 64 });
+  const archive = Object.assign(new MemoryArchive(), { [method]: replacement });
+  const client = new ArchiveClient(archive, { ...sim.node('n1').ports, hasher });
+  const call: Promise<unknown> =
+    method === 'get' ? client.get('log/a', { offset: 1, length: 2 }, signal) : client.list('log/', signal);
+  await expect(sim.complete(call, 1)).rejects.toMatchObject({
+    code: 'ARCHIVE_FAILED',
+    message: expect.stringContaining(`${method} of @smalti/storage-memory returned ${text}`),
+  });
 });

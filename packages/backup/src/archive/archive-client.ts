@@ -6,11 +6,13 @@ import {
   type Compressor,
   compareBytes,
   type Hasher,
+  isBytes,
   onAbort,
   type Random,
   SmaltiError,
   type Timer,
 } from '@smalti/core';
+import { checkedListing, checkListed, checkRead } from './checked-results.ts';
 
 /** The time limit of a request's first attempt. It doubles after each timeout, so that a slow link still finishes. */
 const FIRST_TIMEOUT_MS = 30_000;
@@ -95,8 +97,8 @@ export class ArchiveClient {
       } catch (error) {
         if (!isPermanent(error)) throw error;
         const range = { offset: 0, length: bytes.length + 1 };
-        const stored = await this.#archive.get(key, range, attempt).catch(() => null);
-        if (stored === null || compareBytes(stored, bytes) !== 0) throw error;
+        const stored = await Promise.resolve(this.#archive.get(key, range, attempt)).catch(() => null);
+        if (!isBytes(stored) || compareBytes(stored, bytes) !== 0) throw error;
       }
     };
     return this.#request(`writing ${key}`, signal, send, bytes.length);
@@ -104,7 +106,10 @@ export class ArchiveClient {
 
   get(key: string, range: ByteRange | null, signal: AbortSignal): Promise<Uint8Array | null> {
     const send = (attempt: AbortSignal) => this.#archive.get(key, range, attempt);
-    return this.#request(`reading ${key}`, signal, send, LARGE_OBJECT.test(key) ? range?.length : 0);
+    const bytes = LARGE_OBJECT.test(key) ? range?.length : 0;
+    return this.#request(`reading ${key}`, signal, send, bytes, (result) =>
+      checkRead(this.#archive, result, range),
+    );
   }
 
   /** Returns true if the archive has an object, also in cold storage. It reads one byte, which costs less than a listing. */
@@ -125,7 +130,8 @@ export class ArchiveClient {
   list(prefix: string, signal: AbortSignal): Promise<readonly ArchiveObject[]> {
     return this.#request(`listing ${prefix}`, signal, async (attempt, progress) => {
       const objects: ArchiveObject[] = [];
-      for await (const object of this.#archive.list(prefix, attempt)) {
+      for await (const object of checkedListing(this.#archive, this.#archive.list(prefix, attempt))) {
+        checkListed(this.#archive, object, prefix);
         progress();
         if (objects.push(object) <= MAX_LISTED_OBJECTS) continue;
         const message = `${this.location}: more than ${MAX_LISTED_OBJECTS} objects start with ${prefix}; give the archive a prefix of its own, and the nodes the right to delete`;
@@ -135,13 +141,21 @@ export class ArchiveClient {
     });
   }
 
-  async #request<T>(what: string, signal: AbortSignal, send: Send<T>, bytes = 0): Promise<T> {
+  async #request<T>(
+    what: string,
+    signal: AbortSignal,
+    send: Send<T>,
+    bytes = 0,
+    check?: (result: T) => void,
+  ): Promise<T> {
     const hangsAt = this.ports.clock.now() + Math.max(HANGING_MS, bytes / MIN_BYTES_PER_MS);
     const open: OpenRequest = { what, bytes, hangsAt, failure: null };
     this.#open.add(open);
     if (this.#open.size === 1) this.#warnLater();
     try {
-      return await this.#retry(open, signal, send);
+      const result = await this.#retry(open, signal, send);
+      check?.(result);
+      return result;
     } finally {
       this.#open.delete(open);
       if (this.#open.size === 0) this.#warningTimer?.cancel();
@@ -224,7 +238,7 @@ async function untilAborted<T>(signal: AbortSignal, work: (signal: AbortSignal) 
   try {
     return await new Promise<T>((resolve, reject) => {
       unsubscribe = onAbort([signal], reject);
-      work(signal).then(resolve, reject);
+      Promise.resolve(work(signal)).then(resolve, reject);
     });
   } finally {
     unsubscribe();
