@@ -1,5 +1,5 @@
 import { autoSync } from '@smalti/auto-sync';
-import type { PartArchive } from '@smalti/core';
+import { type PartArchive, synchronous, wrongResult } from '@smalti/core';
 import { logReplay } from '@smalti/log-replay';
 import type { AnyStateSync } from '@smalti/raft';
 import { snapshotSync } from '@smalti/snapshot-sync';
@@ -22,7 +22,7 @@ export function strategies(
   choice: SyncChoice = 'auto',
   archive: PartArchive | null = null,
 ): readonly AnyStateSync[] {
-  const withArchive = (strategy: AnyStateSync) => (archive && strategy.withArchive?.(archive)) ?? strategy;
+  const withArchive = (strategy: AnyStateSync) => (archive === null ? strategy : archived(strategy, archive));
   const given = (plugins.given.strategies ?? []).map((each) =>
     withArchive(typeof each === 'function' ? each() : each),
   );
@@ -34,6 +34,20 @@ export function strategies(
   const added = given.filter((strategy) => strategy !== combined && !builtIn.includes(strategy));
   plugins.use('strategies', [...added, ...builtIn]);
   return [...added, combined];
+}
+
+/** @throws PluginMismatch if `withArchive` returns anything but the same strategy. */
+function archived(strategy: AnyStateSync, archive: PartArchive): AnyStateSync {
+  const method = `withArchive of ${strategy.name}`;
+  const result = synchronous(strategy.withArchive?.(archive), method) ?? strategy;
+  const identityOf = ({ name, signature, wireVersions }: AnyStateSync): string =>
+    JSON.stringify([name, signature, wireVersions?.min, wireVersions?.max]);
+  if (
+    identityOf(result) === identityOf(strategy) &&
+    typeof result.createSession === typeof strategy.createSession
+  )
+    return result;
+  throw wrongResult(method, result, 'a strategy with the same name, signature and wire versions');
 }
 
 /** Returns the configured strategy that replaces a built-in one, or else the built-in one. @throws UsageError. */

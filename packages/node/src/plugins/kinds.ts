@@ -3,6 +3,9 @@ import {
   type CheckpointArchive,
   type ContractName,
   checkDescriptor,
+  checkedLogStore,
+  checkedSnapshotStore,
+  checkedTransport,
   type Discovery,
   type Disk,
   type GroupId,
@@ -11,6 +14,7 @@ import {
   type PeerId,
   type PluginDescriptor,
   type SnapshotStore,
+  synchronous,
   type TicketValidator,
   type Transport,
 } from '@smalti/core';
@@ -100,6 +104,21 @@ export const PLUGIN_KINDS = {
   archive: { contract: 'checkpoint-archive', check: checkArchive },
 } as const satisfies Record<string, PluginKind<unknown>>;
 
+/**
+ * Checks the plugin that a factory has opened, and returns the plugin to use. The results of stores are checked from here on, because
+ * offline commands call them without a Raft node. The node itself checks the results of its transport.
+ */
+export const OPENED_CHECKS: {
+  readonly [Kind in PluginKindName]?: (plugin: never, platform: Platform) => unknown;
+} = {
+  logStore: checkedLogStore,
+  checkpointStore: checkedSnapshotStore,
+  transport(transport: Transport, platform: Platform): Transport {
+    checkedTransport(transport, platform, () => {});
+    return transport;
+  },
+};
+
 export type PluginKindName = keyof typeof PLUGIN_KINDS;
 
 /** The `plugins` option. A kind that is left out has its default. */
@@ -175,7 +194,10 @@ function checkStrategies(value: unknown): readonly (AnyStateSync | (() => AnySta
 
 /** Creates the plugin if it is given as a function. */
 function checkDiscovery(value: unknown): Discovery | (() => Discovery) {
-  const discovery: unknown = typeof value === 'function' ? value() : value;
+  const discovery: unknown = synchronous(
+    typeof value === 'function' ? value() : value,
+    'the function of plugins.discovery',
+  );
   if (typeof Reflect.get(Object(discovery), 'lookup') !== 'function') {
     throw new RangeError(
       'must be a discovery plugin, with a descriptor and a lookup method; for DNS, use the option discover',
@@ -206,5 +228,8 @@ function checkArchive(value: unknown): CheckpointArchive {
     );
   }
   checkDescriptor(descriptorOf(value), 'checkpoint-archive');
+  const { location, warnings } = value as CheckpointArchive;
+  if (typeof location !== 'string') throw new RangeError('must have a location, which is a string');
+  if (!Array.isArray(warnings ?? [])) throw new RangeError('must have no warnings, or a list of them');
   return value as CheckpointArchive;
 }

@@ -1,11 +1,16 @@
 import { checkDescriptor, type PluginDescriptor, SmaltiError } from '@smalti/core';
+import type { Platform } from '@smalti/raft';
 import {
   descriptorOf,
+  OPENED_CHECKS,
   PLUGIN_KINDS,
   type PluginFactory,
   type PluginKindName,
   type Plugins,
 } from './kinds.ts';
+
+/** How long a plugin that was refused may take to close. */
+const MAX_CLOSE_MS = 5_000;
 
 /** A plugin that a node uses, as the status lists it. */
 export interface PluginStatus {
@@ -43,7 +48,13 @@ export class NodePlugins {
         : await Reflect.apply(factory, undefined, [context]);
       checkDescriptor(descriptorOf(plugin), PLUGIN_KINDS[kind].contract);
       this.use(kind, [plugin]);
-      return plugin;
+      const check = OPENED_CHECKS[kind];
+      try {
+        return check === undefined ? plugin : (check(plugin as never, context as Platform) as Plugin);
+      } catch (error) {
+        await closeRefused(kind, plugin, context as Platform);
+        throw error;
+      }
     } catch (error) {
       throw failureOf(kind, factory, error);
     }
@@ -63,6 +74,23 @@ export class NodePlugins {
         .map(({ name, version }) => ({ kind, name, version })),
     );
   }
+}
+
+/** Closes a plugin that was refused, so that it keeps neither its lock nor its port. Its `close` may be wrong too. */
+function closeRefused(kind: PluginKindName, plugin: unknown, { clock }: Platform): Promise<void> {
+  return new Promise((resolve) => {
+    const timer = clock.setTimer(MAX_CLOSE_MS, resolve);
+    const done = (): void => {
+      timer.cancel();
+      resolve();
+    };
+    const close = async (): Promise<void> => {
+      await (plugin as { close(done: () => void): unknown }).close(done);
+      // A store calls `done` itself.
+      if (kind === 'transport') done();
+    };
+    close().catch(done);
+  });
 }
 
 /** Adds the name of the `plugins` option to an error that would not otherwise point the user to that option. */

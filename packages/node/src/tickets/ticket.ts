@@ -67,15 +67,9 @@ export class Ticket {
       // The validator's error may name internal hosts, so its message is not sent to the ticket holder.
       throw new SmaltiError('OFFLINE', 'the ticket validator failed: see the log of the node', { cause });
     }
-    if (typeof claims?.subject !== 'string' || claims.subject === '')
-      throw denied('the ticket has no subject');
-    if (!Number.isFinite(claims.expiresAt)) throw denied('the ticket has no expiry');
+    checkClaims(claims);
     if (claims.expiresAt <= now) throw ticketExpired();
-    try {
-      return new Ticket(claims);
-    } catch (error) {
-      throw denied(`the grants of the ticket ${(error as Error).message}`);
-    }
+    return new Ticket(claims);
   }
 
   /** Checks every name that a command or query of the keyspace uses. @throws SmaltiError `DENIED` */
@@ -116,6 +110,21 @@ export class Ticket {
       new Patterns((GRANTED_BY[right] ?? []).flatMap((grant) => this.#grants[grant] ?? []));
     this.#patterns.set(right, patterns);
     return patterns;
+  }
+}
+
+/** Checks the result of a validator. @throws SmaltiError `DENIED`, so that a mistake in the validator grants nothing. */
+function checkClaims(claims: TicketClaims): void {
+  const invalid = (problem: string): SmaltiError =>
+    denied(`${problem} (in the claims that the validator's method validate returned)`);
+  if (typeof claims?.subject !== 'string' || claims.subject === '')
+    throw invalid('the ticket has no subject');
+  if (typeof (claims.issuer ?? '') !== 'string') throw invalid('the issuer of the ticket is not a string');
+  if (!Number.isFinite(claims.expiresAt)) throw invalid('the ticket has no expiry');
+  try {
+    checkGrants(claims.grants, 'ignore');
+  } catch (error) {
+    throw invalid(`the grants of the ticket ${(error as Error).message}`);
   }
 }
 

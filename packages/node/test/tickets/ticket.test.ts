@@ -47,6 +47,8 @@ it.each([
 
 it.each([
   [undefined, /no subject/],
+  [true, /method validate returned/],
+  [{ subject: 'ada', issuer: {}, expiresAt: 2, grants: {} }, /issuer .* not a string/],
   [{ subject: '', expiresAt: 2, grants: {} }, /no subject/],
   [{ subject: 'ada', expiresAt: Number.NaN, grants: {} }, /no expiry/],
   [{ subject: 'ada', expiresAt: 1, grants: {} }, /has expired/],

@@ -80,6 +80,15 @@ describe('a data directory', () => {
     ]).toEqual([1, 1]);
   });
 
+  it('is released by a store that is refused for a wrong property', async () => {
+    const logStore: Plugins['logStore'] = async (context) =>
+      Object.defineProperty(await openWal(context), 'durable', { value: 'yes' });
+    await expect(start('refused', { logStore })).rejects.toThrow(
+      /plugins.logStore.*durable of .* is a string/,
+    );
+    expect(await start('refused', {})).toBe(1);
+  });
+
   it('names its store in format 1, and refuses a record that it cannot read', async () => {
     await start('record', { logStore: memoryStore });
     const file = join(scratch, 'record', 'store.json');
