@@ -156,6 +156,13 @@ export {
   type IteratorSource,
 } from './iterators/closable-iterator.ts';
 export {
+  type AnyCheckedMachine,
+  CheckedMachine,
+  type MachineListener,
+  machineError,
+} from './machine/checked-machine.ts';
+export { CheckedSnapshot, type SnapshotOrigin } from './machine/checked-snapshot.ts';
+export {
   decodeMachineVersion,
   encodeMachineVersion,
   type KnownVersions,

@@ -1,6 +1,7 @@
 import {
   type AnyStateMachine,
   type BootNonce,
+  CheckedMachine,
   checkDescriptor,
   checkedLogStore,
   checkedSnapshotStore,
@@ -38,7 +39,6 @@ import { checkedHooks } from './group/checked-hooks.ts';
 import { GroupFacade } from './group/group.ts';
 import { GroupRuntime } from './group/runtime.ts';
 import { settled } from './group/settled.ts';
-import { checkSynchronous } from './machine/machine-calls.ts';
 import { checkVersions } from './machine/version-in-force.ts';
 import { DirectoryMarks } from './marks/directory-marks.ts';
 import { autopilot } from './members/policy.ts';
@@ -132,15 +132,16 @@ class Node implements SmaltiNode {
     if (this.#fault !== null) throw this.#fault;
     if (this.#closing !== null) throw new SmaltiError('GROUP_CLOSED', 'the node was closed');
     checkDescriptor(join.machine.descriptor, 'state-machine');
-    checkSynchronous(join.machine);
     checkVersions(join.machine);
+    const machine = CheckedMachine.of(join.machine);
+    machine.checkMethods();
     checkStrategies(join.sync);
-    if (join.checkpoints !== undefined) checkCheckpoints(join.machine, join.checkpoints);
+    if (join.checkpoints !== undefined) checkCheckpoints(machine, join.checkpoints);
     const groups = this.#groupsOf(join);
     const slot = this.#slotOf(groups);
     const known = groups.map((id) => this.#groups.get(id)).find((group) => group !== undefined);
     if (known !== undefined) return known as Promise<Group<Command, Query, Result>>;
-    const opening = this.#line.then(() => this.#open(join, groups, slot));
+    const opening = this.#line.then(() => this.#open(join, machine, groups, slot));
     this.#line = opening.catch(() => {});
     this.#groups.set(slot, opening);
     opening.catch(() => this.#groups.delete(slot));
@@ -149,6 +150,7 @@ class Node implements SmaltiNode {
 
   async #open<C, Q, R>(
     join: JoinOptions<C, Q, R>,
+    machine: CheckedMachine<C, Q, R>,
     groups: GroupId[],
     slot: GroupId,
   ): Promise<Group<C, Q, R>> {
@@ -193,13 +195,14 @@ class Node implements SmaltiNode {
       // again.
       if (!isNew && log.last.index === 0) await this.#clusters.scan((id) => this.#groups.has(id));
       if (join.namedBy !== undefined && log.base.index > 0) requireInstalling(join.sync);
-      restored = await this.#restore(log, checkpoints, join.machine);
+      restored = await this.#restore(log, checkpoints, machine);
       await this.#marked;
       if (this.#fault !== null) throw this.#fault;
     } catch (error) {
       await settled((done) => log.close(done)).catch(() => {});
       throw error;
     }
+    let isJoined = false;
     const runtime = new GroupRuntime({
       network,
       identity: store.identity,
@@ -208,7 +211,9 @@ class Node implements SmaltiNode {
       transport,
       log,
       marks: this.#marks,
-      machine: join.machine,
+      machine,
+      // After a failed join the machine stays with the caller, who may try again.
+      closeMachine: () => (isJoined ? machine.close() : undefined),
       ...hooks,
       sync: join.sync,
       namedBy: signatures.strategies,
@@ -255,6 +260,7 @@ class Node implements SmaltiNode {
       await facade.close();
       throw error;
     }
+    isJoined = true;
     platform.meter.joined?.(facade);
     return facade;
   }
@@ -312,6 +318,8 @@ class Node implements SmaltiNode {
     };
     const groups = await Promise.allSettled(this.#groups.values());
     for (const group of groups) if (group.status === 'fulfilled') await end(() => group.value.close());
+    // A group that its user has begun to close is no longer listed, but its machine may still use the directory.
+    await this.#line;
     await end(() => transport.close());
     if (this.#fault === null) await new Promise<void>((resolve) => this.#marks.close(resolve));
     await end(

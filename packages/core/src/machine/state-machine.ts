@@ -24,7 +24,8 @@ export interface ApplyContext {
 /**
  * A replicated state machine. One instance serves one group on one node. The group's runtime owns it and makes all calls, one at a time.
  *
- * `apply` and `query` must be synchronous and deterministic. They may use only the state, their argument and the context: no clock,
+ * Every method but `close` must be synchronous, and so must those of the codecs and the snapshots. A promise, or a result of the wrong
+ * shape, gives an error that names the method. `apply` and `query` must also be deterministic. They may use only the state, their argument and the context: no clock,
  * randomness, environment or unspecified iteration order.
  *
  * To change the meaning of commands or the encoding of snapshot items in a rolling upgrade:
@@ -97,10 +98,24 @@ export interface StateMachine<Command, Query, Result> {
   apply(command: Command, context: ApplyContext): Result;
 
   /**
-   * Applies several commands of one term in order, and returns one result for each, which may be a `RejectCommand`. If this method exists,
-   * the runtime calls it instead of `apply`. `contexts[i]` belongs to `commands[i]`.
+   * Applies the commands of one `executeMany`, or the one command of an `execute`, and returns one result for each, which may be a
+   * `RejectCommand`. If this method exists, the runtime calls it instead of `apply`. `contexts[i]` belongs to `commands[i]`. Every replica
+   * gets the same commands together. To commit the commands of several callers at once, use `beginBatch` and `endBatch`.
    */
   applyBatch?(commands: readonly Command[], contexts: readonly ApplyContext[]): (Result | Error)[];
+
+  /**
+   * Called before entries that are applied together, for example to begin a database transaction. Until `endBatch`, the runtime calls only
+   * the codecs, `apply`, `applyBatch`, `tick`, `timeJumped` and `setCalendarLead`. Batches differ between replicas, so results and the state
+   * must not depend on them. An error stops applying on this node.
+   */
+  beginBatch?(): void;
+
+  /**
+   * Ends a batch: before a query, a snapshot or an install, before the runtime yields to the event loop, and after an error in the batch.
+   * An error stops applying on this node.
+   */
+  endBatch?(): void;
 
   /**
    * Answers a query without changing the state. The runtime calls it between commands, on the node that received the query. An error goes
@@ -152,6 +167,12 @@ export interface StateMachine<Command, Query, Result> {
    * logged a new lead. The lead is replicated state, so snapshots must include it.
    */
   setCalendarLead?(ms: number, context: ApplyContext): void;
+
+  /**
+   * Frees the state machine's resources when its group closes. The runtime calls it once, after it has released all snapshots, and waits
+   * for a promise. Only the codecs may still be called afterwards. If `join` fails, its caller closes the state machine.
+   */
+  close?(): unknown;
 }
 
 /**
@@ -206,7 +227,8 @@ export interface SnapshotStateMachine<Command, Query, Result> extends StateMachi
   emptySnapshot(version: number): Snapshot;
   /**
    * Replaces the whole state with the snapshot's, atomically. The runtime calls it between commands, with a snapshot that is verified and
-   * on disk. An error stops applying on this node, as in `apply`.
+   * on disk, and releases the snapshot afterwards. An error stops applying on this node, as in `apply`. So does a state whose next snapshot
+   * has another number of items than the installed one.
    */
   installSnapshot(snapshot: Snapshot): void;
 }

@@ -8,6 +8,7 @@ import {
   type Incarnation,
   isSnapshotStateMachine,
   type LogStore,
+  missingMethod,
   type PeerId,
   PluginMismatch,
   SmaltiError,
@@ -88,12 +89,16 @@ export interface CheckedCheckpoints extends Required<CheckpointOptions> {
 /** @throws PluginMismatch `PLUGIN_MISMATCH` if the machine does not support snapshots, or the store is not a snapshot store. */
 export function checkCheckpoints(machine: AnyStateMachine, { store }: CheckpointOptions): void {
   checkDescriptor(store.descriptor, 'snapshot-store');
-  if (isSnapshotStateMachine(machine)) return;
   const { name } = machine.descriptor;
+  if (isSnapshotStateMachine(machine)) {
+    // Otherwise the log would be compacted for checkpoints that no start can load.
+    if (typeof machine.emptySnapshot !== 'function') throw missingMethod(`emptySnapshot of ${name}`);
+    return;
+  }
   throw new PluginMismatch(
     'PLUGIN_MISMATCH',
     `${name} does not support snapshots, and checkpoints need a SnapshotStateMachine: omit checkpoints, or ` +
-      'add createSnapshot and installSnapshot',
+      'add createSnapshot, emptySnapshot and installSnapshot',
   );
 }
 

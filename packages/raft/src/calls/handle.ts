@@ -281,7 +281,7 @@ function encode<Command>(codec: Codec<Command>, command: Command): Uint8Array {
     codec.decode(bytes.length === 0 ? new Uint8Array(0) : bytes);
     return bytes;
   } catch (error) {
-    if (error instanceof SmaltiError) throw error;
+    if (error instanceof SmaltiError && error.code !== 'PLUGIN_MISMATCH') throw error;
     const why = error instanceof Error ? error.message : String(error);
     throw callError('ENCODING', `the command codec rejected the command: ${why}`, 'not-applied', error);
   }

@@ -1,5 +1,6 @@
 import {
   type AnyStateMachine,
+  CheckedSnapshot,
   type Cursor,
   EntryKind,
   type Index,
@@ -7,7 +8,6 @@ import {
   type PeerId,
   type Settled,
   SmaltiError,
-  type Snapshot,
   type SyncProvider,
   type SyncProviderContext,
 } from '@smalti/core';
@@ -45,9 +45,9 @@ export class HostedProvider {
   /** The optional methods that the provider has. They are looked up once, because a getter would run strategy code. */
   readonly #has: ReadonlySet<Optional>;
   #committed: Cursor | null = null;
-  /** The number of queued calls to the sync provider's `marker` method. */
-  #markers = 0;
-  #snapshot: Snapshot | null = null;
+  /** The snapshot of each marker that waits for delivery. */
+  readonly #queued: (CheckedSnapshot | null)[] = [];
+  #snapshot: CheckedSnapshot | null = null;
 
   /** @throws any error from `createProvider`, or SmaltiError `PLUGIN_MISMATCH` if it returns no provider. */
   constructor(
@@ -133,14 +133,14 @@ export class HostedProvider {
   marker(bytes: Uint8Array, at: Cursor): void {
     if (!this.#has.has('marker') || this.instance.over) return;
     const snapshot = this.#capture();
-    if (!this.#host.gate.held && this.#markers === 0) {
+    if (!this.#host.gate.held && this.#queued.length === 0) {
       this.#deliverMarker(bytes, at, snapshot);
       this.instance.poke();
       return;
     }
-    this.#markers += 1;
+    this.#queued.push(snapshot);
     this.instance.post(() => {
-      this.#markers -= 1;
+      this.#queued.shift();
       this.#deliverMarker(bytes, at, snapshot);
     });
   }
@@ -164,6 +164,7 @@ export class HostedProvider {
     this.instance.end();
     this.#host.gate.whenFree(() => {
       this.#release();
+      for (const snapshot of this.#queued.splice(0)) snapshot?.release();
       if (this.#has.has('close')) this.#call('close', () => this.#provider.close?.());
     });
   }
@@ -206,32 +207,32 @@ export class HostedProvider {
     this.#call('completed', () => this.#provider.completed?.(tag, outcome, this.#cx));
   }
 
-  #capture(): Snapshot | null {
+  #capture(): CheckedSnapshot | null {
     const { port } = this.#host;
     if (!isSnapshotStateMachine(port.machine)) return null;
     try {
-      return port.machine.createSnapshot(port.machineVersion());
+      return new CheckedSnapshot(port.machine.createSnapshot(port.machineVersion()), {
+        method: `createSnapshot of ${port.machine.descriptor.name}`,
+        released: (_, error) => {
+          if (error !== null)
+            this.#note('snapshot', `cannot release a snapshot of the state machine: ${error.message}`);
+        },
+      });
     } catch (error) {
       this.#note('snapshot', `cannot take a snapshot of the state machine: ${reasonOf(error)}`);
       return null;
     }
   }
 
-  #deliverMarker(bytes: Uint8Array, at: Cursor, snapshot: Snapshot | null): void {
+  #deliverMarker(bytes: Uint8Array, at: Cursor, snapshot: CheckedSnapshot | null): void {
     this.#release();
     this.#snapshot = snapshot;
-    this.#call('marker', () => this.#provider.marker?.(bytes, at, snapshot, this.#cx));
+    this.#call('marker', () => this.#provider.marker?.(bytes, at, snapshot?.inner ?? null, this.#cx));
   }
 
   #release(): void {
-    const snapshot = this.#snapshot;
+    this.#snapshot?.release();
     this.#snapshot = null;
-    if (snapshot === null) return;
-    try {
-      snapshot.release();
-    } catch (error) {
-      this.#note('snapshot', `cannot release a snapshot of the state machine: ${reasonOf(error)}`);
-    }
   }
 
   #call<T>(method: string, work: () => T): T | typeof THREW {

@@ -168,8 +168,9 @@ export class Checkpointer {
       marker = decodeMarker(payloadOf(entry));
       captured = this.#deps.capture(marker, entry);
     } catch (error) {
-      const why = marker === null ? '' : 'cannot take a snapshot of the state machine: ';
-      this.#note(`skipping the checkpoint at entry ${at.index}: ${why}${(error as Error).message}`);
+      const why = `${marker === null ? '' : 'cannot take a snapshot of the state machine: '}${(error as Error).message}`;
+      this.#note(`skipping the checkpoint at entry ${at.index}: ${why}`);
+      this.#waiters.failed(at.index, why);
     }
     this.#checkpointsInLog.marker(marker, at);
     if (captured === null) return;

@@ -2,6 +2,7 @@ import {
   type Anchor,
   type CheckpointRoot,
   type Entry,
+  machineError,
   type SessionTable,
   SessionTableReader,
   SmaltiError,
@@ -48,7 +49,7 @@ export interface LoadDeps extends CheckpointReaderDeps {
  * - `STORAGE_CORRUPT` if a chunk is missing or damaged, with its name in `details.part`;
  * - `STORAGE_VERSION` if this release cannot read the checkpoint;
  * - `STORAGE_FOREIGN` if it belongs to another state machine;
- * - `MACHINE_FAILED` if the state machine rejects its items.
+ * - `MACHINE_FAILED` if the state machine cannot create the snapshot, or rejects its items.
  */
 export function* loadSteps(
   reader: CheckpointReader,
@@ -123,7 +124,7 @@ function emptySnapshot(
   try {
     return machine.emptySnapshot(version);
   } catch (error) {
-    throw tooNew(title, (error as Error).message);
+    throw machineError(`cannot load ${title}: emptySnapshot of the state machine`, error);
   }
 }
 
@@ -132,8 +133,7 @@ function appendTo(snapshot: Snapshot, { title }: CheckpointReader): (items: read
     try {
       snapshot.append(items);
     } catch (error) {
-      const text = `the state machine rejected the items of ${title}: ${(error as Error).message}`;
-      throw new SmaltiError('MACHINE_FAILED', text, { cause: error });
+      throw machineError(`cannot load ${title}: append of the state machine's snapshot`, error);
     }
   };
 }

@@ -37,14 +37,23 @@ export class Endings implements GroupEndings {
     this.#closing = new Promise((resolve, reject) => {
       over = (error) => (error === null || health.fault !== null ? resolve() : reject(error));
     });
+    const closeMachine = (error: SmaltiError | null): void => {
+      const closing = options.closeMachine();
+      if (closing === undefined) over(error);
+      else
+        closing.then(
+          () => over(error),
+          (later) => over(error ?? later),
+        );
+    };
     const finish = (): void => {
       health.close();
       this.#end(closed);
       this.#group.transportGroup?.close();
       events.close(closed('none'));
       log.close((error) => {
-        if (checkpoints === null) over(error);
-        else checkpoints.store.close((later) => over(error ?? later));
+        if (checkpoints === null) closeMachine(error);
+        else checkpoints.store.close((later) => closeMachine(error ?? later));
       });
     };
     if (health.over) finish();

@@ -7,6 +7,7 @@ import {
   type Entry,
   type ErrorCode,
   type GroupId,
+  isSnapshotStateMachine,
   type SmaltiError,
   type StateMachine,
   sessionIdOf,
@@ -142,7 +143,10 @@ export class GroupFacade<Command, Query, Result>
       throw callError('CHECKPOINT_FAILED', 'this node does not belong to a cluster yet', 'none');
     const { checkpoints } = replica;
     if (checkpoints === null) {
-      const text = 'this node keeps no checkpoints: pass the checkpoints option to join';
+      const { machine } = this.#runtime;
+      const text = isSnapshotStateMachine(machine)
+        ? 'this node keeps no checkpoints: pass the checkpoints option to join'
+        : `the state machine ${machine.descriptor.name} has no snapshots, which checkpoints need: implement createSnapshot, emptySnapshot and installSnapshot`;
       throw callError('BAD_OPTION', text, 'none');
     }
     const { at, root } = await checkpoints.take(signal);
@@ -173,12 +177,17 @@ export class GroupFacade<Command, Query, Result>
       const refusal = runtime.health.refusal('none');
       if (refusal !== null) throw refusal;
       const now = runtime.applied();
+      const readAt = (at: Cursor): T => {
+        runtime.machine.finishBatch();
+        if (runtime.machineFailure !== null) throw runtime.machineFailure;
+        return read(runtime.machine.inner, at);
+      };
       if (now.index > wanted) throw indexPassed(wanted, now);
-      if (now.index === wanted) return atOnce(resolve, read(runtime.machine, now));
+      if (now.index === wanted) return atOnce(resolve, readAt(now));
       const unwatch = runtime.watches.add(wanted, {
         reached: (at) => {
           try {
-            resolve(read(runtime.machine, at));
+            resolve(readAt(at));
           } catch (error) {
             reject(error);
           }

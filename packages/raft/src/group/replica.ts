@@ -60,11 +60,7 @@ export class Replica implements ReplicaComponents {
     this.applier = this.#makeApplier();
     this.#reports = new Reports(group, repeatMs);
     this.checkpoints = this.#makeCheckpoints(restored);
-    const failed = (cause: unknown, at: Cursor): void => {
-      this.applier.stop();
-      this.#machineFailed(cause, at);
-    };
-    this.#ticker = new Ticker(machine, group, failed, this.applier.version);
+    this.#ticker = new Ticker(machine, group, (cause) => this.applier.fail(cause), this.applier.version);
     this.installer = this.#makeInstaller();
     this.#again = new Retry(group.platform.clock, repeatMs, () => group.wake());
     this.#versions = new VersionRaiser(group, this.applier.version, this.#reports, this.#again);
@@ -99,10 +95,20 @@ export class Replica implements ReplicaComponents {
       emit: (event) => this.#onDriverEvent(event),
       send: (to, message) => wire.sendMessage(to, message),
       pulseOf: (peer) => bonds.get(peer)?.pulse ?? null,
-      calendarLead: () => options.machine.calendarLead?.(this.applier.version.now) ?? null,
+      calendarLead: () => this.#calendarLead(),
       fail: (error) => this.#group.fail(error),
       wake: () => this.#group.wake(),
     });
+  }
+
+  /** The engine asks during a step, which an error must not interrupt. */
+  #calendarLead(): number | null {
+    try {
+      return this.#group.options.machine.calendarLead?.(this.applier.version.now) ?? null;
+    } catch (error) {
+      this.applier.fail(error);
+      return null;
+    }
   }
 
   #makeApplier(): Applier {

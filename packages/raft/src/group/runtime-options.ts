@@ -1,5 +1,5 @@
 import type {
-  AnyStateMachine,
+  AnyCheckedMachine,
   BootNonce,
   ClusterId,
   Discovery,
@@ -32,7 +32,9 @@ export interface RuntimeOptions {
   readonly log: GroupLog;
   /** The generation marks that detect a rollback of the node's data directory. */
   readonly marks: DirectoryMarks;
-  readonly machine: AnyStateMachine;
+  readonly machine: AnyCheckedMachine;
+  /** Closes the state machine. Returns undefined if there is nothing to wait for. */
+  readonly closeMachine: () => Promise<void> | undefined;
   readonly preparer?: CommandPreparer<unknown> | undefined;
   readonly sync: readonly AnyStateSync[];
   /** The signatures of the strategies that the group id is derived from. */

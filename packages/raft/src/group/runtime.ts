@@ -1,5 +1,5 @@
 import {
-  type AnyStateMachine,
+  type AnyCheckedMachine,
   type Bond,
   type ClusterId,
   type Cursor,
@@ -72,7 +72,7 @@ export class GroupRuntime implements GroupComponents, GroupNow {
   readonly self: MemberKey;
   readonly platform: Platform;
   readonly limits: GroupLimits;
-  readonly machine: AnyStateMachine;
+  readonly machine: AnyCheckedMachine;
   readonly events = new GroupEvents();
   readonly health = new Health();
   readonly watches = new Watches();
@@ -115,6 +115,10 @@ export class GroupRuntime implements GroupComponents, GroupNow {
     this.platform = platform;
     this.limits = limits;
     this.machine = machine;
+    machine.listener = {
+      failed: (error) => this.replica?.applier.fail(error),
+      releaseFailed: (error) => platform.logger.error(error.message),
+    };
     this.marks = new GroupMarks(options.marks, {
       context: this,
       log,

@@ -15,7 +15,7 @@ export function syncPortOf(group: GroupComponents, replica: ReplicaComponents): 
     platform: group.platform,
     wake: () => group.wake(),
     fail: (error) => group.fail(error),
-    machine,
+    machine: machine.inner,
     machineVersion: () => applier.version.now,
     log: viewOf(log),
     snapshots: checkpoints?.store ?? null,

@@ -1,5 +1,5 @@
 import {
-  type AnyStateMachine,
+  type AnyCheckedMachine,
   type ApplyContext,
   type Clock,
   type CommandEnvelope,
@@ -15,9 +15,7 @@ import {
   type GroupId,
   type GroupLog,
   type Index,
-  invariant,
   isKnownKind,
-  isSnapshotStateMachine,
   type NetworkId,
   NO_RESULTS,
   nameOfEntry,
@@ -42,7 +40,7 @@ import { leadIn } from '../engine/calendar.ts';
 import { jumpIn } from '../engine/time-jumps.ts';
 import type { Driver } from '../group/driver.ts';
 import { resultsFor } from './handed-out.ts';
-import { applyAll } from './machine-calls.ts';
+import { applyAll, installChecked } from './machine-calls.ts';
 import { type Part, RunAssembly } from './run-assembly.ts';
 import type { SkipAt, SkipsInLog } from './skips-in-log.ts';
 import { VersionInForce } from './version-in-force.ts';
@@ -72,7 +70,7 @@ export interface MachineFailure {
 
 /** The dependencies and callbacks of the applier. */
 export interface ApplierDeps {
-  readonly machine: AnyStateMachine;
+  readonly machine: AnyCheckedMachine;
   /** Default: the start of the log. */
   readonly from?: AppliedState;
   readonly framer: Framer;
@@ -80,7 +78,7 @@ export interface ApplierDeps {
   readonly commands: Commands;
   readonly watches: Watches;
   readonly skipsInLog: SkipsInLog;
-  readonly platform: Pick<Platform, 'clock' | 'scheduler'>;
+  readonly platform: Pick<Platform, 'clock' | 'scheduler' | 'logger'>;
   /** Provides the committed entries that are in memory. */
   readonly driver: Pick<Driver, 'recent'>;
   readonly log: Pick<GroupLog, 'read'>;
@@ -101,7 +99,7 @@ export class Applier {
   /** The active state machine version at the applied index. */
   readonly version: VersionInForce;
   readonly #deps: ApplierDeps;
-  readonly #machine: AnyStateMachine;
+  readonly #machine: AnyCheckedMachine;
   readonly #waiting: Commands;
   readonly #skipsInLog: SkipsInLog;
   readonly #watches: Watches;
@@ -164,6 +162,13 @@ export class Applier {
     this.#stopped = true;
   }
 
+  /** Stops applying because of an error that no entry has caused. Only the first failure is reported. */
+  fail(error: unknown, at = this.#at): void {
+    if (this.#stopped) return;
+    this.stop();
+    this.#deps.failed(error, at);
+  }
+
   /** Nothing more is applied until {@link resume}. */
   pause(): void {
     this.#pause += 1;
@@ -184,16 +189,15 @@ export class Applier {
    */
   install({ anchor: { at }, root, sessions, machine: snapshot }: Loaded): void {
     const machine = this.#machine;
-    try {
-      if (this.#stopped) return;
-      invariant(isSnapshotStateMachine(machine), 'a machine that was captured can be replaced');
-      machine.installSnapshot(snapshot);
-    } catch (error) {
-      this.stop();
-      this.#deps.failed(error, at);
-      return;
-    } finally {
+    if (this.#stopped) {
       snapshot.release();
+      return;
+    }
+    try {
+      installChecked(machine, snapshot, root, this.#deps.platform.logger);
+    } catch (error) {
+      this.fail(error, at);
+      return;
     }
     this.#at = at;
     this.#skipsInLog.appliesFrom(at.index);
@@ -262,6 +266,14 @@ export class Applier {
    * @param read true if the entries come from the store, and need verifying. Entries in memory were created here or verified on arrival.
    */
   #applyAll(entries: readonly Entry[], read: boolean): boolean {
+    const goesOn = this.#applyEach(entries, read);
+    /* mark: batch-ends-before-yield */ this.#machine.finishBatch();
+    if (this.#stopped) return false;
+    this.#deps.applied(this.#at);
+    return goesOn;
+  }
+
+  #applyEach(entries: readonly Entry[], read: boolean): boolean {
     const end = this.#clock.now() + MAX_BATCH_MS;
     for (const entry of entries) {
       if (this.#stopped) return false;
@@ -275,11 +287,7 @@ export class Applier {
       }
       const skip =
         this.#skipsInLog.hasSkips && entry.kind === EntryKind.command ? this.#skipsInLog.find(entry) : null;
-      if (skip === 'wait') {
-        this.#deps.applied(this.#at);
-        return false;
-      }
-      if (!this.#applyOne(entry, skip)) return false;
+      if (skip === 'wait' || !this.#applyOne(entry, skip)) return false;
       if (this.#at.index !== entry.index) this.#at = { index: entry.index, term: entry.term };
       const at = this.#at;
       this.#deps.passed(entry);
@@ -287,7 +295,6 @@ export class Applier {
       if (entry.index >= this.#watches.next) this.#watches.reached(at);
       if (this.#clock.now() > end) break;
     }
-    this.#deps.applied(this.#at);
     return true;
   }
 
@@ -296,8 +303,12 @@ export class Applier {
     if (skip !== null) this.#skipsInLog.passOver(entry.index);
     if (entry.kind === EntryKind.command) return this.#applyEnvelope(entry, skip);
     this.#interrupt(null, entry);
-    if (entry.kind === EntryKind.sync)
+    if (entry.kind === EntryKind.sync) {
+      // The strategy gets a snapshot, and can read the state machine itself.
+      this.#machine.finishBatch();
+      if (this.#stopped) return false;
       this.#deps.fed(payloadOf(entry), { index: entry.index, term: entry.term });
+    }
     if (entry.kind === EntryKind.tick) return this.#attempt(entry, () => this.#tick(entry));
     if (entry.kind === EntryKind.version || entry.kind === EntryKind.genesis)
       return this.#attempt(entry, () => this.version.applied(entry));
@@ -469,9 +480,9 @@ export class Applier {
 
   #fail(error: unknown, entry: Entry, command: EntryName | null = null): boolean {
     const at = { index: entry.index, term: entry.term };
-    this.#failure = { at, command };
-    this.stop();
-    this.#deps.failed(error, at);
+    // After a failed `beginBatch` or `endBatch`, the entry is not at fault, and its command must not become skippable.
+    if (!this.#stopped) this.#failure = { at, command };
+    this.fail(error, at);
     return false;
   }
 }

@@ -1,35 +1,17 @@
 import {
-  type AnyStateMachine,
+  type AnyCheckedMachine,
   type ApplyContext,
-  PluginMismatch,
+  type CheckpointRoot,
+  invariant,
+  isSnapshotStateMachine,
+  type Logger,
+  machineError,
   RejectCommand,
   SmaltiError,
+  type Snapshot,
   type StateMachine,
+  StateSection,
 } from '@smalti/core';
-
-const SYNCHRONOUS = ['apply', 'applyBatch', 'query', 'tick'] as const;
-
-/**
- * Rejects async state machines, for programs without type checking. Their commands would take effect at a different time on each replica.
- *
- * @throws PluginMismatch `PLUGIN_MISMATCH` if one of the methods is async.
- */
-export function checkSynchronous(machine: AnyStateMachine): void {
-  const method = SYNCHRONOUS.find((name) => String(machine[name]?.constructor.name) === 'AsyncFunction');
-  if (method === undefined) return;
-  const text = `${method} of ${machine.descriptor.name} is async, but a state machine must be synchronous: do slow work before sending the command`;
-  throw new PluginMismatch('PLUGIN_MISMATCH', text, { details: { method } });
-}
-
-/** Throws if a method that is not declared async returns a promise, because the state can then no longer be trusted. */
-function atOnce<T>(result: T): T {
-  if (typeof result !== 'object' || result === null || !('then' in result)) return result;
-  if (typeof result.then !== 'function') return result;
-  throw new SmaltiError(
-    'MACHINE_FAILED',
-    'apply returned a promise, but a state machine must be synchronous',
-  );
-}
 
 /**
  * Applies commands in order, with `applyBatch` if the state machine has it.
@@ -42,15 +24,11 @@ export function applyAll<Command, Query, Result>(
   contexts: readonly ApplyContext[],
 ): readonly (Result | RejectCommand)[] {
   if (machine.applyBatch !== undefined) {
-    const results = atOnce(machine.applyBatch(commands, contexts));
-    const wrong =
-      results.length !== commands.length ||
-      results.some((r) => r instanceof Error && !(r instanceof RejectCommand));
-    if (wrong) {
-      throw new SmaltiError(
-        'MACHINE_FAILED',
-        `applyBatch returned ${results.length} results for ${commands.length} commands, or an error as a result`,
-      );
+    const results = machine.applyBatch(commands, contexts);
+    const cause = results.find((each) => each instanceof Error && !(each instanceof RejectCommand));
+    if (cause !== undefined) {
+      const text = `applyBatch returned an error as a result that is not a RejectCommand: ${String(cause)}`;
+      throw new SmaltiError('MACHINE_FAILED', text, { cause });
     }
     return results as (Result | RejectCommand)[];
   }
@@ -64,9 +42,55 @@ function applyOne<Command, Query, Result>(
   context: ApplyContext,
 ): Result | RejectCommand {
   try {
-    return atOnce(machine.apply(command, context));
+    return machine.apply(command, context);
   } catch (error) {
     if (error instanceof RejectCommand) return error;
     throw error;
+  }
+}
+
+/**
+ * Replaces the state with a checkpoint's snapshot, releases the snapshot, and compares the number of items. Checkpoint votes would miss a
+ * faulty install that loses the same items on every replica.
+ *
+ * @throws SmaltiError `MACHINE_FAILED`.
+ */
+export function installChecked(
+  machine: AnyCheckedMachine,
+  snapshot: Snapshot,
+  root: CheckpointRoot,
+  logger: Logger,
+): void {
+  invariant(isSnapshotStateMachine(machine), 'a machine that was captured can be replaced');
+  const { name } = machine.descriptor;
+  try {
+    machine.installSnapshot(snapshot);
+  } catch (error) {
+    throw machineError(`installSnapshot of ${name}`, error);
+  } finally {
+    // Release before counting, because a state machine may wrongly go on using the snapshot's storage.
+    snapshot.release();
+  }
+  const stored = root.sections.find((section) => section.name === StateSection.machine)?.items;
+  const installed = countItems(machine, root.machine.version, logger);
+  if (/* mark: item-count */ installed === null || installed === stored) return;
+  const text =
+    `after installSnapshot, ${name} has ${installed} items, but the checkpoint at ${root.anchor.index} has ${stored}. Check that ` +
+    'append keeps every item, and that installSnapshot replaces the whole state. A change of the items needs a new version of the machine';
+  throw new SmaltiError('MACHINE_FAILED', text, { details: { installed, stored } });
+}
+
+/** Returns null if no snapshot can be taken now. That may pass, as a full disk does, and says nothing about the state. */
+function countItems(machine: AnyCheckedMachine, version: number, logger: Logger): number | null {
+  let snapshot: Snapshot | undefined;
+  try {
+    snapshot = machine.createSnapshot?.(version);
+    return snapshot?.length ?? null;
+  } catch (error) {
+    const { message } = machineError(`createSnapshot of ${machine.descriptor.name}`, error);
+    logger.warn(`cannot count the items of the installed state: ${message}`);
+    return null;
+  } finally {
+    snapshot?.release();
   }
 }

@@ -312,7 +312,7 @@ describe('an install', () => {
     world.install();
     await world.durable();
     expect(world.told).toEqual([null]);
-    expect(behind.failures).toMatchObject([{ message: 'no' }]);
+    expect(behind.failures).toMatchObject([{ message: 'installSnapshot of test/list failed: no' }]);
     expect(behind.machine.snapshotsAlive).toBe(0);
   });
 });

@@ -142,10 +142,7 @@ describe('a loaded checkpoint', () => {
   it('is refused by a machine of another family, and by one that does not support its version', async () => {
     const world = await World.make();
     const other = Object.assign(new ListMachine(), { signature: 'other' });
-    const older = new ListMachine();
-    older.emptySnapshot = (version) => {
-      throw new RangeError(`version ${version} is not known`);
-    };
+    const older = Object.assign(new ListMachine(), { version: 2, oldestVersion: 2 });
     const greedy = new ListMachine();
     const empty = greedy.emptySnapshot.bind(greedy);
     greedy.emptySnapshot = (version) => ({

@@ -1,4 +1,5 @@
 import {
+  CheckedMachine,
   type ClusterId,
   DEFAULT_CHECKPOINT_FORMAT,
   decodeMarker,
@@ -22,6 +23,7 @@ import {
   SessionTable,
   type SmaltiError,
   sessionKeyOf,
+  silentLogger,
   type Term,
   toClientSessionId,
   toIncarnation,
@@ -170,14 +172,14 @@ export class Applying {
     );
     skipsInLog.written(script.entries);
     this.applier = new Applier({
-      machine: this.machine,
+      machine: CheckedMachine.of(this.machine),
       from,
       framer: script.born.framer,
       names,
       commands: this.commands,
       watches: this.watches,
       skipsInLog,
-      platform: { clock, scheduler },
+      platform: { clock, scheduler, logger: silentLogger },
       driver: { recent: (first, last) => (window ? read(first, last) : null) },
       log: {
         read: (first, last, _maxBytes, done) => scheduler.nextTurn(() => done(null, read(first, last))),

@@ -1,0 +1,262 @@
+import type { Codec } from '../codec/codec.ts';
+import { SmaltiError } from '../errors/smalti-error.ts';
+import { type PluginDescriptor, PluginMismatch } from '../plugin/descriptor.ts';
+import { checkedCodec, missingMethod, synchronous, wrongResult } from '../plugin/returned-values.ts';
+import { CheckedSnapshot } from './checked-snapshot.ts';
+import type { ApplyContext, Snapshot, SnapshotStateMachine, StateMachine } from './state-machine.ts';
+
+const METHODS = [
+  'apply',
+  'applyBatch',
+  'beginBatch',
+  'endBatch',
+  'query',
+  'nextDeadline',
+  'tick',
+  'timeJumped',
+  'calendarLead',
+  'setCalendarLead',
+  'createSnapshot',
+  'emptySnapshot',
+  'installSnapshot',
+] as const;
+type Method = (typeof METHODS)[number];
+const CODECS = ['commands', 'queries', 'results'] as const;
+
+/** Receives the errors that have no caller to whom they could be thrown. */
+export interface MachineListener {
+  /** Called when `beginBatch` or `endBatch` has failed. The state can no longer be trusted, and every later call throws that error. */
+  failed(error: SmaltiError): void;
+  /** Called when the `release` of a snapshot has failed. */
+  releaseFailed(error: Error): void;
+}
+
+/**
+ * Makes the runtime's calls of a state machine, and has exactly the optional methods that the machine has.
+ *
+ * - A promise or a result of the wrong shape throws `PluginMismatch`, which names the method.
+ * - A call that applies an entry begins a batch. Any other call ends the batch first.
+ * - After `close`, no call reaches the machine or its snapshots.
+ */
+export class CheckedMachine<Command, Query, Result> implements StateMachine<Command, Query, Result> {
+  /** The state machine itself. Call {@link finishBatch} before handing it to other code. */
+  readonly inner: StateMachine<Command, Query, Result>;
+  readonly descriptor: PluginDescriptor;
+  readonly signature: string;
+  readonly version: number;
+  readonly oldestVersion: number;
+  readonly freshResults: boolean;
+  readonly commands: Codec<Command>;
+  readonly queries: Codec<Query>;
+  readonly results: Codec<Result>;
+  declare readonly applyBatch?: (
+    commands: readonly Command[],
+    contexts: readonly ApplyContext[],
+  ) => (Result | Error)[];
+  declare readonly nextDeadline?: (version?: number) => number | null;
+  declare readonly calendarLead?: (version: number) => number | null;
+  declare readonly tick?: (context: ApplyContext) => void;
+  declare readonly timeJumped?: (ms: number, context: ApplyContext) => void;
+  declare readonly setCalendarLead?: (ms: number, context: ApplyContext) => void;
+  declare readonly createSnapshot?: (version: number) => CheckedSnapshot;
+  declare readonly emptySnapshot?: (version: number) => CheckedSnapshot;
+  declare readonly installSnapshot?: (snapshot: Snapshot) => void;
+  listener: MachineListener | null = null;
+  readonly #names: Readonly<Record<Method, string>>;
+  readonly #hasBatches: boolean;
+  readonly #snapshots = new Set<CheckedSnapshot>();
+  #isInBatch = false;
+  /** The error that every further call throws, or null. */
+  #refusal: SmaltiError | null = null;
+  #closing: Promise<void> | undefined;
+
+  /** Returns `machine` itself if it is a `CheckedMachine`. */
+  static of<C, Q, R>(machine: StateMachine<C, Q, R>): CheckedMachine<C, Q, R> {
+    return machine instanceof CheckedMachine ? machine : new CheckedMachine(machine);
+  }
+
+  private constructor(inner: StateMachine<Command, Query, Result>) {
+    const name = inner.descriptor?.name;
+    this.inner = inner;
+    this.descriptor = inner.descriptor;
+    this.signature = inner.signature;
+    this.version = inner.version ?? 1;
+    this.oldestVersion = inner.oldestVersion ?? 1;
+    this.freshResults = inner.freshResults ?? false;
+    this.commands = checkedCodec(inner.commands, 'commands', name);
+    this.queries = checkedCodec(inner.queries, 'queries', name);
+    this.results = checkedCodec(inner.results, 'results', name);
+    this.#names = Object.fromEntries(METHODS.map((each) => [each, `${each} of ${name}`])) as Record<
+      Method,
+      string
+    >;
+    this.#hasBatches = this.#has('beginBatch') || this.#has('endBatch');
+    const optional = Object.entries(this.#optionalMethods()).filter(([each]) => this.#has(each as Method));
+    Object.assign(this, Object.fromEntries(optional));
+  }
+
+  /** Finds the mistakes that show without a call. @throws PluginMismatch if a method is declared async, or `apply` is missing. */
+  checkMethods(): void {
+    refuseAsync(this.inner);
+    if (!this.#has('apply') && !this.#has('applyBatch')) throw missingMethod(this.#names.apply);
+  }
+
+  apply(command: Command, context: ApplyContext): Result {
+    this.#beginBatch();
+    return synchronous(this.inner.apply(command, context), this.#names.apply);
+  }
+
+  query(query: Query): Result {
+    this.#leaveBatch();
+    if (typeof this.inner.query !== 'function') throw missingMethod(this.#names.query);
+    return synchronous(this.inner.query(query), this.#names.query);
+  }
+
+  /** Ends the open batch, if there is one. An error goes to the listener. */
+  finishBatch(): void {
+    if (!this.#isInBatch) return;
+    this.#isInBatch = false;
+    this.#callHook('endBatch');
+  }
+
+  /**
+   * Releases the remaining snapshots, and closes the state machine once. Returns undefined if the machine has no `close`.
+   * @throws SmaltiError `MACHINE_FAILED`.
+   */
+  close(): Promise<void> | undefined {
+    if (typeof this.inner.close === 'function') this.#closing ??= this.#close();
+    return this.#closing;
+  }
+
+  async #close(): Promise<void> {
+    this.finishBatch();
+    for (const snapshot of this.#snapshots) snapshot.release();
+    this.#refusal = new SmaltiError('GROUP_CLOSED', `the state machine ${this.signature} was closed`);
+    try {
+      await this.inner.close?.();
+    } catch (error) {
+      throw machineError(`close of the state machine ${this.signature}`, error);
+    }
+  }
+
+  #optionalMethods() {
+    const applying =
+      (method: Method) =>
+      (...args: unknown[]): unknown => {
+        this.#beginBatch();
+        return this.#call(method, args);
+      };
+    const betweenBatches = (method: Method, argument: unknown): unknown => {
+      this.#leaveBatch();
+      return this.#call(method, [argument]);
+    };
+    const milliseconds = (method: Method) => (version?: number) => {
+      const ms = betweenBatches(method, version) ?? null;
+      if (ms === null || (typeof ms === 'number' && !Number.isNaN(ms))) return ms;
+      throw wrongResult(this.#names[method], ms, 'a number of milliseconds, or null');
+    };
+    const snapshot = (method: Method) => (version: number) =>
+      this.#track(betweenBatches(method, version) as Snapshot, method);
+    const applyBatch = applying('applyBatch');
+    return {
+      applyBatch: (commands: readonly Command[], contexts: readonly ApplyContext[]) => {
+        const results = applyBatch(commands, contexts);
+        if (!Array.isArray(results) || results.length !== commands.length)
+          throw wrongResult(this.#names.applyBatch, results, `an array of length ${commands.length}`);
+        return withoutPromises(results, this.#names.applyBatch);
+      },
+      tick: applying('tick'),
+      timeJumped: applying('timeJumped'),
+      setCalendarLead: applying('setCalendarLead'),
+      nextDeadline: milliseconds('nextDeadline'),
+      calendarLead: milliseconds('calendarLead'),
+      createSnapshot: snapshot('createSnapshot'),
+      emptySnapshot: snapshot('emptySnapshot'),
+      installSnapshot: (given: Snapshot) =>
+        void betweenBatches('installSnapshot', given instanceof CheckedSnapshot ? given.inner : given),
+    };
+  }
+
+  #track(inner: Snapshot, method: Method): CheckedSnapshot {
+    const snapshot = new CheckedSnapshot(inner, {
+      method: this.#names[method],
+      released: (each, error) => {
+        this.#snapshots.delete(each);
+        if (error !== null) this.listener?.releaseFailed(error);
+      },
+    });
+    this.#snapshots.add(snapshot);
+    return snapshot;
+  }
+
+  #beginBatch(): void {
+    if (this.#hasBatches && !this.#isInBatch && this.#refusal === null)
+      this.#isInBatch = this.#callHook('beginBatch');
+    if (this.#refusal !== null) throw this.#refusal;
+  }
+
+  #leaveBatch(): void {
+    this.finishBatch();
+    if (this.#refusal !== null) throw this.#refusal;
+  }
+
+  /** Returns false if the hook has failed. */
+  #callHook(hook: 'beginBatch' | 'endBatch'): boolean {
+    try {
+      if (this.#has(hook)) this.#call(hook, []);
+      return true;
+    } catch (error) {
+      this.#refusal = machineError(this.#names[hook], error);
+      this.listener?.failed(this.#refusal);
+      return false;
+    }
+  }
+
+  #call(method: Method, args: readonly unknown[]): unknown {
+    const inner = this.inner as Required<SnapshotStateMachine<Command, Query, Result>>;
+    return synchronous(Reflect.apply(inner[method], inner, args), this.#names[method]);
+  }
+
+  #has(method: Method): boolean {
+    return Reflect.get(this.inner, method) != null;
+  }
+}
+
+// biome-ignore lint/suspicious/noExplicitAny: the runtime passes commands, queries and results on without looking at them
+export type AnyCheckedMachine = CheckedMachine<any, any, any>;
+
+/** Returns a `MACHINE_FAILED` error that names the method that threw `cause`. */
+export function machineError(method: string, cause: unknown): SmaltiError {
+  const reason = cause instanceof Error ? cause.message : String(cause);
+  const text = cause instanceof PluginMismatch ? reason : `${method} failed: ${reason}`;
+  return new SmaltiError('MACHINE_FAILED', text, { cause });
+}
+
+/** Checks every result, so that no rejected promise is left unhandled. */
+function withoutPromises(results: unknown[], method: string): unknown[] {
+  let mismatch: unknown;
+  for (const result of results) {
+    try {
+      synchronous(result, method);
+    } catch (error) {
+      mismatch = error;
+    }
+  }
+  if (mismatch !== undefined) throw mismatch;
+  return results;
+}
+
+/** An async method would take effect at a different time on each replica, and the body of a generator would never run. */
+function refuseAsync(machine: StateMachine<unknown, unknown, unknown>): void {
+  const methods: [string, unknown][] = METHODS.map((each) => [each, Reflect.get(machine, each)]);
+  for (const codec of CODECS)
+    for (const each of ['encode', 'decode'] as const)
+      methods.push([`${codec}.${each}`, machine[codec]?.[each]]);
+  for (const [method, value] of methods) {
+    const kind = typeof value === 'function' ? value.constructor.name : '';
+    if (!/^(Async|Generator)/.test(kind)) continue;
+    const what = kind.startsWith('Async') ? 'async' : 'a generator';
+    const text = `${method} of ${machine.descriptor.name} is ${what}, but a state machine must be synchronous: use synchronous I/O, and do slow work before sending the command`;
+    throw new PluginMismatch('PLUGIN_MISMATCH', text, { details: { method } });
+  }
+}
