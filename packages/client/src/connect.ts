@@ -1,5 +1,5 @@
 import { badOption, CALL_OPTIONS, type CallOptions, readOptions } from '@smalti/collections/backend';
-import { type OptionNames, SmaltiError } from '@smalti/core';
+import { type OptionNames, SmaltiError, synchronous, wrongResult } from '@smalti/core';
 import type { MachineDefinition } from '@smalti/machine';
 import { Connection } from './connection.ts';
 import { hostPlatform } from './host/host-platform.ts';
@@ -41,7 +41,7 @@ export function connectSmalti<Commands, Queries>(
   addresses: string | readonly string[],
   options: ConnectOptions & { readonly machine: MachineDefinition<Commands, Queries> },
 ): Promise<DefinedClient<Commands, Queries>>;
-/** Connects to a cluster that runs a hand-written `StateMachine`. Only its signature and codecs are used. */
+/** Connects to a cluster that runs a hand-written `StateMachine`. Only its signature and codecs are used, and the client never closes it. */
 export function connectSmalti<Command, Query, Result>(
   addresses: string | readonly string[],
   options: ConnectOptions & { readonly machine: () => MachineCodecs<Command, Query, Result> },
@@ -82,9 +82,9 @@ export async function connectSmalti(
       WHERE,
       'machine',
       machine,
-      'the result of defineMachine, or a function that creates a state machine',
+      "the result of defineMachine, or a function that returns the state machine's signature, commands, queries and results",
     );
-  const custom = machine === undefined || isDefinition(machine) ? machine : machine();
+  const custom = machine === undefined || isDefinition(machine) ? machine : codecsFrom(machine);
   const connection = new Connection(await hostPlatform(logger, authoritiesOf(ca, urls)), {
     urls,
     // A node ignores the whitespace around a password, such as the newline at the end of a file.
@@ -97,6 +97,15 @@ export async function connectSmalti(
   return typeof custom === 'function'
     ? new DefinedClient(connection, custom)
     : new MachineClient(connection, custom);
+}
+
+function codecsFrom(
+  create: () => MachineCodecs<unknown, unknown, unknown>,
+): MachineCodecs<unknown, unknown, unknown> {
+  const method = `${WHERE}: the function machine`;
+  const codecs = synchronous(create(), method);
+  if (typeof codecs?.signature !== 'string') throw wrongResult(method, codecs, 'a signature and codecs');
+  return codecs;
 }
 
 function isDefinition(machine: AnyMachine): machine is MachineDefinition {

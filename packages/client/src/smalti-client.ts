@@ -10,7 +10,7 @@ import {
   type ReadOptions,
   readOptions,
 } from '@smalti/collections/backend';
-import { type Codec, onAbort, SmaltiError } from '@smalti/core';
+import { type Codec, checkedCodec, onAbort, SmaltiError } from '@smalti/core';
 import type { CallsOf, MachineCommand, MachineDefinition, MachineQuery } from '@smalti/machine';
 import type { Connection } from './connection.ts';
 import type { ConnectionListener, ConnectionStatus } from './connection-status.ts';
@@ -73,7 +73,13 @@ export class MachineClient<Command, Query, Result> implements AsyncDisposable {
   /** `connectSmalti` creates it. */
   constructor(connection: object, codecs: MachineCodecs<Command, Query, Result>) {
     this.#connection = connection as Connection;
-    this.#codecs = codecs;
+    const { signature } = codecs;
+    this.#codecs = {
+      signature,
+      commands: checkedCodec(codecs.commands, 'commands', signature),
+      queries: checkedCodec(codecs.queries, 'queries', signature),
+      results: checkedCodec(codecs.results, 'results', signature),
+    };
     this.failed = failureOf(this.#connection);
   }
 

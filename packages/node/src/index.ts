@@ -30,11 +30,14 @@ export type {
 } from './plugins/index.ts';
 export type {
   GroupOf,
+  HandWrittenMachine,
   KvGroup,
   KvHandle,
   KvService,
   KvTracer,
+  MachineContext,
   MachineFactory,
+  MachineOpener,
   NodeMachine,
   NodeService,
 } from './service/index.ts';

@@ -138,7 +138,14 @@ export {
   mapOf,
   type ReadonlyMachineMap,
 } from '@smalti/machine';
-export type { MemberOptions as SmaltiOptions, NodeMachine, Plugins } from '@smalti/node';
+export type {
+  HandWrittenMachine,
+  MachineContext,
+  MachineOpener,
+  MemberOptions as SmaltiOptions,
+  NodeMachine,
+  Plugins,
+} from '@smalti/node';
 export { type IssueTicketOptions, issueTicket } from '@smalti/node';
 export { connectSmalti } from './connect-smalti.ts';
 export type { DefinedMember, MachineMember } from './machine-member.ts';

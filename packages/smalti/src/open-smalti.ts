@@ -2,7 +2,7 @@ import { resolve } from 'node:path';
 import type { CloseOptions } from '@smalti/collections';
 import type { AnyStateMachine, Logger } from '@smalti/core';
 import { isMachineDefinition, type MachineDefinition } from '@smalti/machine';
-import { type Member, type MemberOptions, type NodeMachine, openMember } from '@smalti/node';
+import { type HandWrittenMachine, type Member, type MemberOptions, openMember } from '@smalti/node';
 import { toLogger } from '@smalti/platform-node';
 import { DefinedMember, MachineMember } from './machine-member.ts';
 import { Smalti } from './smalti.ts';
@@ -26,7 +26,7 @@ export function openSmalti<Commands, Queries>(
 ): Promise<DefinedMember<Commands, Queries>>;
 /** Starts this process as a member of a group that runs a hand-written `StateMachine`. */
 export function openSmalti<Command, Query, Result>(
-  options: Partial<MemberOptions> & { readonly machine: () => NodeMachine<Command, Query, Result> },
+  options: Partial<MemberOptions> & { readonly machine: HandWrittenMachine<Command, Query, Result> },
 ): Promise<MachineMember<Command, Query, Result>>;
 /** This overload takes options of the type `SmaltiOptions`, and assumes that they specify no state machine. */
 export function openSmalti(options: Partial<MemberOptions>): Promise<Smalti>;

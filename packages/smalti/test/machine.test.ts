@@ -221,7 +221,6 @@ describe('one member', { timeout: 60_000 }, () => {
   it.each<[object, string]>([
     [{ machine: shop, redis: '127.0.0.1:0' }, 'needs the built-in keyspace'],
     [{ machine: instance }, 'must be the result of defineMachine'],
-    [{ machine: () => instance }, 'returns the same object each time'],
     [{ machine: () => ({}) }, 'has no signature'],
   ])('refuses invalid options: %#', async (options, message) => {
     await expect(openSmalti({ ...optionsOf('invalid'), ...options })).rejects.toMatchObject({

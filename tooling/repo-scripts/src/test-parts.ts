@@ -23,6 +23,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
     bugs: [
       'archive',
       'defined-machine',
+      'hand-written-machine',
       'deploys',
       'job-model',
       'restores',

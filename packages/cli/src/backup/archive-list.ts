@@ -1,5 +1,5 @@
 import type { ArchivedCheckpoint, ArchivedHistory } from '@smalti/backup';
-import { createMachine } from '@smalti/node/internal';
+import { KEYSPACE_SIGNATURE } from '@smalti/node/internal';
 import { table } from '../client/table.ts';
 import type { Output } from '../program/index.ts';
 import { showBytes, withProgress } from '../progress/index.ts';
@@ -86,7 +86,7 @@ async function hasKeyspace(
   source: ArchiveSource,
   checkpoints: readonly ArchivedCheckpoint[],
 ): Promise<boolean> {
-  return (await source.machineOf(checkpoints)) === createMachine({}).signature;
+  return (await source.machineOf(checkpoints)) === KEYSPACE_SIGNATURE;
 }
 
 function readFlushes(history: ArchivedHistory, json: boolean, output: Output): Promise<Flush[]> {

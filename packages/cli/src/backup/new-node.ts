@@ -12,8 +12,8 @@ import {
   toPeerId,
 } from '@smalti/core';
 import {
-  createMachine,
   DirectoryStores,
+  declaredMachine,
   groupsOf,
   NodePlugins,
   RestoreMarker,
@@ -57,7 +57,7 @@ export class NewNode {
     keys: readonly Uint8Array[],
   ): Promise<NewNode> {
     const platform = nodePlatform({ logger: silentLogger });
-    const { signature } = createMachine({ machine });
+    const { signature } = await declaredMachine(machine);
     await recordMachine(data, signature);
     const [group] = groupsOf(toNetworkId(network), keys, platform.hasher, signature);
     invariant(group !== undefined, 'a group must have a key');

@@ -12,7 +12,7 @@ import {
 import {
   auditMade,
   beginRestore,
-  createMachine,
+  declaredMachine,
   finishRestore,
   type GroupKeys,
   groupsOf,
@@ -66,7 +66,7 @@ export async function runRestore(
   const begun: NewNode[] = [];
   const held: Release[] = [];
   const begin = async (old: CheckpointRoot, point: RestorePoint | null = null): Promise<Restored> => {
-    checkMachine({ ...settings, file: name }, old.machine);
+    await checkMachine({ ...settings, file: name }, old.machine);
     checkKey(settings, old, warn);
     const { log, release } = await beginRestore(data);
     held.push(release);
@@ -123,7 +123,7 @@ function writeLog(
   async function* checked(batches: AsyncIterable<readonly Entry[]>): AsyncGenerator<readonly Entry[], void> {
     for await (const batch of batches) {
       for (const entry of batch.filter(({ kind }) => kind === EntryKind.version))
-        checkMachine(settings, { ...old.machine, version: decodeMachineVersion(payloadOf(entry)) });
+        await checkMachine(settings, { ...old.machine, version: decodeMachineVersion(payloadOf(entry)) });
       yield batch;
     }
   }
@@ -142,9 +142,12 @@ function writeLog(
 }
 
 /** Rejects a backup that this state machine cannot read. Otherwise the problem would surface only when the node starts. */
-function checkMachine(settings: RestoreSettings, { signature, version }: CheckpointRoot['machine']): void {
+async function checkMachine(
+  settings: RestoreSettings,
+  { signature, version }: CheckpointRoot['machine'],
+): Promise<void> {
   const { file } = settings;
-  const machine = createMachine(settings);
+  const machine = await declaredMachine(settings.machine);
   if (signature !== machine.signature) throw otherMachine(file, signature, machine.signature);
   const { oldest, newest } = versionsOf(machine);
   if (oldest <= version && version <= newest) return;

@@ -12,6 +12,7 @@ import {
 import {
   CHECKPOINTS,
   DirectoryStores,
+  declaredMachine,
   type GroupNaming,
   groupsNamed,
   NodePlugins,
@@ -47,14 +48,16 @@ export class SurvivingNode implements GroupStores {
    * `STORAGE_RANGE` if it has no log; `STORAGE_*`.
    */
   static async open(
-    settings: GroupNaming & OfflineSettings & { readonly id: string; readonly isDryRun: boolean },
+    settings: Omit<GroupNaming, 'signature'> &
+      OfflineSettings & { readonly id: string; readonly isDryRun: boolean },
     keys: readonly Uint8Array[],
   ): Promise<SurvivingNode> {
     const platform = nodePlatform({ logger: silentLogger });
     const { data, id, isDryRun } = settings;
     // Taking the lock would write to the directory.
     if (isDryRun) await refuseHeld(data);
-    const { named, accept } = groupsNamed(settings, data, keys, platform.hasher);
+    const { signature } = await declaredMachine(settings.machine);
+    const { named, accept } = groupsNamed({ ...settings, signature }, data, keys, platform.hasher);
     const stores = new DirectoryStores(data, new NodePlugins(settings.plugins), {
       readOnly: isDryRun ? 'shared' : true,
     });

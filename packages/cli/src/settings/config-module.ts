@@ -6,6 +6,7 @@ import {
   type Environment,
   type Flags,
   type MachineFactory,
+  type MachineOpener,
   type Plugins,
   SettingsSource,
   UsageError,
@@ -66,7 +67,7 @@ export async function withNodeConfig(
 /** The node settings that a command needs to open a data directory. */
 export interface OfflineSettings {
   readonly plugins?: Plugins;
-  readonly machine?: MachineFactory;
+  readonly machine?: MachineFactory | MachineOpener;
   /** The file that these settings come from. */
   readonly config?: string;
 }
@@ -75,7 +76,7 @@ export interface OfflineSettings {
 export function offlineSettings({ plugins, machine, config }: Flags): OfflineSettings {
   return {
     ...(plugins === undefined ? {} : { plugins: plugins as Plugins }),
-    ...(machine === undefined ? {} : { machine: machine as MachineFactory }),
+    ...(machine === undefined ? {} : { machine: machine as MachineFactory | MachineOpener }),
     ...(typeof config === 'string' ? { config } : {}),
   };
 }

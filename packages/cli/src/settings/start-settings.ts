@@ -45,7 +45,7 @@ export function startSettings(flags: Flags): StartSettings {
     fresh: take(flags, 'fresh', checks.flag, false),
     logLevel: source.get('logLevel'),
     ...(config === undefined ? {} : { config: resolve(config) }),
-    ...(machine === undefined ? {} : { machineName: machine().descriptor.name }),
+    ...(machine === undefined ? {} : { machine }),
     passwordFile,
     tls: tlsFiles(source),
   };

@@ -15,10 +15,12 @@ const SAME_SIGNAL_MS = 500;
 /** How often the nodes that are not online yet are listed. */
 const WAITING_REPORT_INTERVAL_MS = 10_000;
 
+type ClusterSettings = StartSettings & { readonly machineName?: string | undefined };
+
 /** Supervises the nodes of `smalti start`, and prints their status. */
 export class Cluster {
   readonly #layout: Layout;
-  readonly #settings: StartSettings;
+  readonly #settings: ClusterSettings;
   readonly #program: readonly string[];
   #cluster: string | null;
   readonly #onBootstrap: (cluster: string) => void;
@@ -42,7 +44,7 @@ export class Cluster {
    */
   constructor(
     layout: Layout,
-    settings: StartSettings,
+    settings: ClusterSettings,
     program: readonly string[],
     output: Output,
     cluster: string | null,
@@ -141,7 +143,7 @@ export class Cluster {
       if (!node.online || this.#announced.has(node)) continue;
       this.#announced.add(node);
       const { id, resp, http } = node.place;
-      const redis = this.#settings.machineName === undefined ? `  redis ${resp}` : '';
+      const redis = this.#settings.machine === undefined ? `  redis ${resp}` : '';
       this.#print(`${id}  online${redis}  http ${http}  pid ${node.pid}`);
     }
     const living = this.#living;

@@ -1,10 +1,11 @@
-import { lstat, readdir, rmdir, unlink } from 'node:fs/promises';
+import { lstat, readdir, rm, rmdir, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import {
   CHECKPOINTS,
   DIVERGED,
   DIVERGED_FILE,
   lockDirectory,
+  MACHINE_STATE,
   NODE_LOCK,
   type Release,
 } from '@smalti/node/internal';
@@ -73,6 +74,10 @@ async function whileLocked<T>(directory: string, ids: readonly string[], work: (
 async function removeNodeData(directory: string, ids: readonly string[]): Promise<string[]> {
   const kept: string[] = [];
   for (const id of ids) {
+    // Only the state machine knows the names of its files.
+    const state = join(directory, id, MACHINE_STATE);
+    if ((await isFolder(join(directory, id))) && (await isFolder(state)))
+      await rm(state, { recursive: true });
     for (const [folder, files] of FOLDERS)
       for (const name of await removeStore(join(directory, id, folder), files))
         kept.push(join(id, folder, name));

@@ -14,8 +14,8 @@ export function nodeCommand(
     passwordFile,
     tls,
     config,
-    machineName,
-  }: Pick<StartSettings, 'logLevel' | 'passwordFile' | 'tls' | 'config' | 'machineName'>,
+    machine,
+  }: Pick<StartSettings, 'logLevel' | 'passwordFile' | 'tls' | 'config' | 'machine'>,
   cluster: string | null,
 ): string[] {
   const peers = layout.nodes.map(({ id, listen }) => `${id}=${listen}`).join(',');
@@ -23,7 +23,7 @@ export function nodeCommand(
     id: place.id,
     listen: place.listen,
     peers,
-    ...(machineName === undefined ? { resp: place.resp } : {}),
+    ...(machine === undefined ? { resp: place.resp } : {}),
     http: place.http,
     data: place.data,
     'key-file': layout.keyFile,

@@ -42,7 +42,7 @@ export async function prepare(settings: StartSettings): Promise<Prepared> {
   const nodes = settings.nodes ?? (fresh ? null : marker?.nodes) ?? DEFAULT_NODES;
   const layout = layoutOf(data, nodes, basePort);
   if (!fresh) await checkMarker(marker, layout, nodes);
-  await checkPorts(layout, basePort, settings.machineName === undefined);
+  await checkPorts(layout, basePort, settings.machine === undefined);
 
   await makeDirectory(data);
   // The lock keeps two `smalti start` processes from sharing a directory, and from wiping it under running nodes.

@@ -1,4 +1,4 @@
-import type { StartSettings } from '@smalti/node/internal';
+import { declaredMachine, type StartSettings } from '@smalti/node/internal';
 import { ExitCode, type Output } from '../program/index.ts';
 import { takeOverSignals } from '../startup-signals.ts';
 import { Cluster } from './cluster.ts';
@@ -15,6 +15,7 @@ export async function runStart(
   program: readonly string[],
   output: Output,
 ): Promise<number> {
+  const machineName = settings.machine && (await declaredMachine(settings.machine)).name;
   let isStopped = false;
   let stop = (): void => {
     isStopped = true;
@@ -37,7 +38,7 @@ export async function runStart(
       output.error(`smalti: could not record the cluster id: ${String(error)}\n`);
     });
   };
-  const cluster = new Cluster(layout, settings, program, output, known, remember);
+  const cluster = new Cluster(layout, { ...settings, machineName }, program, output, known, remember);
   stop = () => cluster.stop();
   const code = await cluster.run();
   await release();

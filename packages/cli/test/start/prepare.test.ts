@@ -138,6 +138,14 @@ describe('preparing smalti start', () => {
     });
   });
 
+  it("removes the state machine's directory for a fresh start, whatever it holds", async () => {
+    madeGroup(1);
+    mkdirSync(join(data, 'n1/machine-state/tables'), { recursive: true });
+    writeFileSync(join(data, 'n1/machine-state/tables/000001.ldb'), 'x');
+    expect((await prepare(await settingsOf({ nodes: 1, fresh: true }))).kept).toEqual([]);
+    expect(existsSync(join(data, 'n1/machine-state'))).toBe(false);
+  });
+
   it('refuses a different number of nodes', async () => {
     madeGroup(3);
     await expect(prepare(await settingsOf({ nodes: 5 }))).rejects.toMatchObject({

@@ -1,4 +1,4 @@
-import { type LogFields, type Logger, SmaltiError } from '@smalti/core';
+import { type LogFields, type Logger, onAbort, SmaltiError } from '@smalti/core';
 import { stderrLogger } from '@smalti/platform-node';
 import type { AnyGroup } from '../service/index.ts';
 
@@ -36,13 +36,15 @@ export class StartLogger implements Logger {
 
 /** The group to wait for, and the known reason why it is not online. */
 interface Awaited {
-  readonly group: Pick<AnyGroup, 'when'>;
+  readonly group: Pick<AnyGroup, 'when' | 'status'>;
   readonly waitsFor: string;
 }
 
 /**
  * Resolves when the group can be read and written on this node, and it is safe to stop another node. Until then, it periodically logs
  * what it is waiting for.
+ *
+ * @throws SmaltiError `MACHINE_FAILED` if the state machine fails, unless an operator can skip the command. That needs a running node.
  */
 export async function waitForGroup(
   member: Awaited,
@@ -53,9 +55,23 @@ export async function waitForGroup(
     () => logger.warn(`waiting for the group: ${member.waitsFor}`),
     LOG_INTERVAL_MS,
   );
+  const { group } = member;
+  const over = new AbortController();
+  // A wait for the applied index is the only kind that fails with the state machine.
+  const failure = group.when
+    .reaches('applied', Number.MAX_SAFE_INTEGER, { signal: over.signal })
+    .catch((error) => {
+      if (error.code === 'MACHINE_FAILED' && !group.status().machineFailure?.skippable) over.abort(error);
+    });
+  const unlisten = onAbort([signal], (reason) => over.abort(reason));
   try {
-    await member.group.when.safe(signal === undefined ? {} : { signal });
+    await group.when.safe({ signal: over.signal });
+  } catch (error) {
+    throw over.signal.aborted && !signal?.aborted ? over.signal.reason : error;
   } finally {
+    unlisten();
+    over.abort();
+    await failure;
     clearInterval(logTimer);
   }
 }

@@ -1,4 +1,4 @@
-import type { AnyStateMachine, Codec } from '@smalti/core';
+import { type AnyStateMachine, type Codec, synchronous, wrongResult } from '@smalti/core';
 import { type Demands, demandsOf, type KvCommand, needsVersion, priorityOf, sizeOf } from '@smalti/keyspace';
 import { isKeyspace, type NodeMachine } from '../service/index.ts';
 
@@ -33,12 +33,21 @@ export function rulesOf<Command>(machine: AnyStateMachine): CommandRules<Command
 }
 
 function customRules<Command>(machine: NodeMachine<Command, unknown, unknown>): CommandRules<Command> {
+  const [versionFor, grows] = ['versionFor', 'grows'].map(
+    (each) => `${each} of the state machine ${machine.signature}`,
+  ) as [string, string];
   return {
     nameOf: () => 'the command',
-    versionOf: (command) => machine.versionFor?.(command) ?? 1,
+    versionOf: (command) => {
+      const version = synchronous(machine.versionFor?.(command), versionFor) ?? 1;
+      if (Number.isSafeInteger(version)) return version;
+      throw wrongResult(versionFor, version, 'a version of the state machine');
+    },
     demandsOf: (command) => ({
       bytes:
-        machine.grows?.(command) === false ? 0 : 2 * encodedBytes(machine.commands, command) + ENTRY_BYTES,
+        synchronous(machine.grows?.(command), grows) === false
+          ? 0
+          : 2 * encodedBytes(machine.commands, command) + ENTRY_BYTES,
       elements: 0,
       dependsOnState: false,
       hasScript: false,
@@ -53,7 +62,7 @@ function customRules<Command>(machine: NodeMachine<Command, unknown, unknown>): 
 /** The group reports a value that the codec rejects, with the error `ENCODING`. */
 function encodedBytes<T>(codec: Codec<T>, value: T): number {
   try {
-    return codec.encode(value).length;
+    return synchronous(codec.encode(value), 'encode').length ?? 0;
   } catch {
     return 0;
   }

@@ -1,4 +1,4 @@
-import { RejectCommand, type SmaltiError } from '@smalti/core';
+import { PluginMismatch, RejectCommand, type SmaltiError } from '@smalti/core';
 import {
   type Demands,
   downgrade,
@@ -79,9 +79,15 @@ export interface Admitted<Command = KvCommand> {
 /** The reason why a command must not be sent. */
 export type Refusal =
   | { readonly refused: 'version'; readonly op: string; readonly version: number }
+  | { readonly refused: 'machine'; readonly cause: PluginMismatch }
   | { readonly refused: 'memory' | 'work'; readonly isLimited?: boolean };
 
-const CODES = { version: 'REJECTED', memory: 'OUT_OF_MEMORY', work: 'COMMAND_TOO_LARGE' } as const;
+const CODES = {
+  version: 'REJECTED',
+  machine: 'PLUGIN_MISMATCH',
+  memory: 'OUT_OF_MEMORY',
+  work: 'COMMAND_TOO_LARGE',
+} as const;
 
 /** Checks the machine version, the memory budget and the work limit for every command, whether it comes from the typed API, RESP or HTTP. */
 export class Gateway<Command = KvCommand> {
@@ -115,7 +121,8 @@ export class Gateway<Command = KvCommand> {
     try {
       version = this.rules.versionOf(command);
       demands = this.rules.demandsOf(command);
-    } catch {
+    } catch (cause) {
+      if (cause instanceof PluginMismatch) return { refused: 'machine', cause };
       // The codec cannot encode this command either, so the group rejects it with `ENCODING`.
       return this.#hold(command, 0, 'fixed', undefined);
     }
@@ -283,6 +290,11 @@ export class Gateway<Command = KvCommand> {
   /** Counts a refusal, and returns the error for its caller. */
   errorOf(refusal: Refusal): SmaltiError {
     this.count(refusal);
+    if (refusal.refused === 'machine')
+      return new GroupError(CODES.machine, refusal.cause.message, {
+        outcome: 'not-applied',
+        cause: refusal.cause,
+      });
     if (refusal.refused !== 'version') {
       const text =
         refusal.refused === 'memory'

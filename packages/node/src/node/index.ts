@@ -5,6 +5,7 @@ export { DIVERGED, DIVERGED_FILE, divergedFiles, divergenceAlarm } from './diver
 export { GIVEN_UP, giveUp, type Successor, successorOf } from './given-up-directory.ts';
 export { KvNode, type NodeEvents } from './kv-node.ts';
 export { contentOf, lockDirectory, NODE_LOCK, type Release } from './locked-directory.ts';
+export { MACHINE_STATE } from './machine-host.ts';
 export { otherMachine, recordedMachine, recordMachine } from './machine-record.ts';
 export { NodeServers } from './node-servers.ts';
 export { OnlineTracker } from './online-tracker.ts';

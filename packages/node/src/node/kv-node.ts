@@ -1,4 +1,12 @@
-import { type AnyStateMachine, type Logger, type SmaltiError, silentMeter } from '@smalti/core';
+import {
+  type AnyCheckedMachine,
+  type AnyStateMachine,
+  checkDescriptor,
+  isSnapshotStateMachine,
+  type Logger,
+  type SmaltiError,
+  silentMeter,
+} from '@smalti/core';
 import { type KvMachine, ScriptPreparer } from '@smalti/keyspace';
 import { inlineCompressor, NodeScheduler, nodeClock, nodePlatform, nodeRandom } from '@smalti/platform-node';
 import type { GroupEvent, JoinOptions, LeaveOptions, Order, Platform } from '@smalti/raft';
@@ -14,7 +22,6 @@ import { NodePlugins } from '../plugins/index.ts';
 import { serveSchedules } from '../schedules/schedule-service.ts';
 import {
   type AnyGroup,
-  createMachine,
   type GroupOf,
   isKeyspace,
   type KvRehearsal,
@@ -44,6 +51,7 @@ import type { EarlierBackups } from './earlier-backups.ts';
 import { refuseGivenUp } from './given-up-directory.ts';
 import { joinOptions, joinTicketOptions } from './join-options.ts';
 import { LastOpen } from './last-open.ts';
+import { MachineHost } from './machine-host.ts';
 import { NodeServers } from './node-servers.ts';
 import { OnlineTracker } from './online-tracker.ts';
 import { type NodeTransport, type OpenNode, openMemoryNode, openNode, openTransport } from './open-node.ts';
@@ -102,7 +110,6 @@ export interface Telemetry {
  */
 export class KvNode<Machine extends AnyStateMachine = KvMachine> implements NodeService<Machine> {
   node: KvService['node'];
-  readonly machine: Machine;
   readonly electionMinMs: number | undefined;
   readonly notifyKeyspaceEvents: string | undefined;
   readonly sentinelNames: readonly string[] | undefined;
@@ -128,6 +135,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   removed: Promise<SmaltiError> = new Promise(() => {});
   readonly plugins: NodePlugins;
   readonly #deps: NodeParts;
+  readonly #machineHost: MachineHost;
   #online: OnlineTracker | null = null;
   #servers: NodeServers | null = null;
   #transport: NodeTransport | null = null;
@@ -145,7 +153,8 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
 
   protected constructor(settings: MemberSettings, deps: NodeParts) {
     const { id, listen, resp, http, timing, plugins } = settings;
-    this.machine = createMachine(settings) as Machine;
+    this.#machineHost = new MachineHost(settings);
+    this.#closers.push(() => this.#machineHost.close());
     this.electionMinMs = timing.electionMinMs;
     this.notifyKeyspaceEvents = settings.notifyKeyspaceEvents;
     this.sentinelNames = settings.sentinelNames;
@@ -153,6 +162,14 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     this.ports = deps.ports ?? { clock: nodeClock, random: nodeRandom };
     this.plugins = new NodePlugins(deps.plugins, plugins);
     this.node = { id, version: VERSION, listen, resp: resp ?? '', http: http ?? '' };
+  }
+
+  get machine(): Machine {
+    return this.#machineHost.machine.inner as Machine;
+  }
+
+  get checkedMachine(): AnyCheckedMachine {
+    return this.#machineHost.machine;
   }
 
   get online(): boolean {
@@ -192,8 +209,9 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   /**
    * Starts a node. The ports are bound before anything in the directory is touched. Resolves when the log is open; the node may still be
    * waiting for its peers.
-   * @param signal aborts the wait for space on a full disk.
-   * @throws SmaltiError `ADDRESS_IN_USE`, `BAD_OPTION`, `STORAGE_*`, `ABORTED`. Nothing is left running after a failure.
+   * @param signal aborts the wait for space on a full disk, and for the state machine's `open`. In the second case the node keeps its
+   *   directory and ports until `open` has settled, and then closes.
+   * @throws SmaltiError `ADDRESS_IN_USE`, `BAD_OPTION`, `STORAGE_*`, `MACHINE_FAILED`, `ABORTED`. Nothing is left running after a failure.
    */
   static async start<Machine extends AnyStateMachine = KvMachine>(
     settings: MemberSettings,
@@ -204,16 +222,22 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     deps: NodeParts = {},
   ): Promise<KvNode<Machine>> {
     const node = new KvNode<Machine>(settings, deps);
-    if (!deps.withoutMetrics)
-      node.metrics = new (await import('../metrics/index.ts')).NodeMetrics(node as NodeService as KvService);
-    events.starting?.(node);
-    try {
-      await node.#start(settings, keys, logger, events, signal);
-      return node;
-    } catch (error) {
-      await node.close().catch(() => {});
-      throw error;
-    }
+    const start = async (): Promise<KvNode<Machine>> => {
+      try {
+        checkDescriptor(node.machine.descriptor, 'state-machine');
+        if (!deps.withoutMetrics)
+          node.metrics = new (await import('../metrics/index.ts')).NodeMetrics(
+            node as NodeService as KvService,
+          );
+        events.starting?.(node);
+        await node.#start(settings, keys, logger, events, signal);
+        return node;
+      } catch (error) {
+        await node.close().catch(() => {});
+        throw error;
+      }
+    };
+    return await Promise.race([start(), node.#machineHost.abandoned]);
   }
 
   opened(): Promise<void> {
@@ -347,10 +371,9 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
       scheduler,
       ...(ports && { ...ports, compressor: inlineCompressor(ports.scheduler) }),
     };
-    if ((settings.archive ?? this.plugins.given.archive) !== undefined) {
-      const { NodeArchive } = await import('../archive/node-archive.ts');
-      this.archive = await NodeArchive.open(settings, this.plugins, this.machine, platform);
-    }
+    const hasOpener = typeof settings.machine === 'object';
+    // A wrong archive setting is refused before the directory is touched, if the machine is known by then.
+    if (!hasOpener) await this.#openArchive(settings, platform);
     const transport = await openTransport(settings, platform, servers.tls, this.plugins);
     this.#transport = transport;
     const stores = new DirectoryStores(settings.data, this.plugins);
@@ -359,21 +382,30 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     const room: InRoom = (work) => whenRoom(work, platform, signal);
     const {
       node,
-      checkpoints: store,
+      openCheckpoints,
       group: groupId,
     } = await this.#open(settings, keys, transport, platform, room, events, stores);
-    const checkpoints = store === null ? null : new WatchedLeases(store, platform.clock);
     // From now on the node owns the transport and closes it, so drop the cleanup function.
     this.#closers.pop();
-    if (settings.data !== '') this.audit = await AuditLog.open(settings.data, settings.id, platform);
+    let checkpoints: WatchedLeases | null = null;
+    let saver: DivergedStates | null = null;
     // The audit log closes after the node, whose shutdown settles the admin operations in flight.
     this.#closers.push(async () => await this.audit?.close());
-    const saving = checkpoints && {
-      store: checkpoints,
-      saver: await DivergedStates.open(settings.data, checkpoints, platform),
-    };
-    this.#closers.push(async () => await saving?.saver.close());
+    this.#closers.push(async () => await saver?.close());
     this.#closers.push(() => node.close());
+    // A group closes its checkpoint store and its machine. Without a group, they close here, while the directory is still locked.
+    this.#closers.push(async () => {
+      if (this.group !== null) return;
+      await new Promise<void>((resolve) => (checkpoints ? checkpoints.close(() => resolve()) : resolve()));
+      await this.#machineHost.close();
+    });
+    await this.#machineHost.open(room, signal);
+    if (hasOpener) await this.#openArchive(settings, platform);
+    if (isSnapshotStateMachine(this.checkedMachine))
+      checkpoints = new WatchedLeases(await openCheckpoints(), platform.clock);
+    if (settings.data !== '') this.audit = await AuditLog.open(settings.data, settings.id, platform);
+    saver = checkpoints && (await DivergedStates.open(settings.data, checkpoints, platform));
+    const saving = checkpoints && saver && { store: checkpoints, saver };
     this.failed = node.failed;
     const heap = this.#deps.ports === undefined ? processHeap : this.#deps.heap;
     if (heap !== undefined) this.memory = this.#watchMemory(settings, platform, heap);
@@ -394,25 +426,25 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
         })
       : null;
     const ordered = (order: Order): void => this.#ordered(order);
-    try {
-      const claim = settings.data === '' ? {} : await room(() => this.#claimDirectory(settings, platform));
-      const named = { ...settings, cluster, group: groupId };
-      const warning = await this.#bootstrapWarningOption(settings, keys, platform);
-      const group = await room(() =>
-        node.join({
-          ...joinOptions(named, keys, this.machine, saving, ordered, this.plugins, this.archive?.parts),
-          ...joinTicketOptions(settings, servers.tickets, () => platform.clock.wallNow()),
-          ...claim,
-          ...warning,
-          ...(preparer === null ? {} : { preparer }),
-        }),
-      );
-      this.#serveGroup(group, checkpoints, platform, events);
-    } catch (error) {
-      // There is no group to close the checkpoint store, so close it here.
-      if (checkpoints !== null) await new Promise<void>((resolve) => checkpoints.close(() => resolve()));
-      throw error;
-    }
+    const claim = settings.data === '' ? {} : await room(() => this.#claimDirectory(settings, platform));
+    const named = { ...settings, cluster, group: groupId };
+    const warning = await this.#bootstrapWarningOption(settings, keys, platform);
+    const group = await room(() =>
+      node.join({
+        ...joinOptions(named, keys, this.checkedMachine, saving, ordered, this.plugins, this.archive?.parts),
+        ...joinTicketOptions(settings, servers.tickets, () => platform.clock.wallNow()),
+        ...claim,
+        ...warning,
+        ...(preparer === null ? {} : { preparer }),
+      }),
+    );
+    this.#serveGroup(group, checkpoints, platform, events);
+  }
+
+  async #openArchive(settings: AllSettings, platform: Platform): Promise<void> {
+    if ((settings.archive ?? this.plugins.given.archive) === undefined) return;
+    const { NodeArchive } = await import('../archive/node-archive.ts');
+    this.archive = await NodeArchive.open(settings, this.plugins, this.checkedMachine, platform);
   }
 
   /**
@@ -452,7 +484,8 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
       return openMemoryNode(settings, transport, platform, this.plugins, this.#deps.memoryStores);
     await room(() => makeDirectory(settings.data, settingName(settings, 'data')));
     const progress = (done: number, all: number) => events.reading?.(done, all);
-    return await openNode(settings, keys, transport, platform, room, progress, stores);
+    const { signature } = this.machine;
+    return await openNode({ ...settings, signature }, keys, transport, platform, room, progress, stores);
   }
 
   /** Runs once the directory is locked against other processes. Returns the join options that follow from how it was last used. */

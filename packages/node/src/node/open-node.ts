@@ -2,7 +2,6 @@ import {
   deriveGroupId,
   type GroupId,
   type Hasher,
-  isSnapshotStateMachine,
   type NetworkId,
   SmaltiError,
   type SnapshotStore,
@@ -14,7 +13,7 @@ import { createNode, type Platform, type SmaltiNode } from '@smalti/raft';
 import { MemorySnapshotStore, memoryStore } from '@smalti/storage-memory';
 import type { WsTransport } from '@smalti/transport-ws';
 import { isHub, type NodePlugins, type TransportContext } from '../plugins/index.ts';
-import { createMachine, KEYSPACE_SIGNATURE, type MachineFactory, type NodeTls } from '../service/index.ts';
+import { KEYSPACE_SIGNATURE, type NodeTls } from '../service/index.ts';
 import { type MemberSettings, type SettingsOrigin, settingName } from '../settings/index.ts';
 import { MIN_KEY_BYTES } from '../settings/key-file.ts';
 import type { DirectoryStores } from './directory-stores.ts';
@@ -70,11 +69,11 @@ export async function openTransport(
   }
 }
 
-/** A node, and the checkpoints of its group. */
+/** A node whose log store is open. */
 export interface OpenNode {
   readonly node: SmaltiNode;
-  /** The group closes this store once the group has been joined. Null if the state machine has no snapshots. */
-  readonly checkpoints: SnapshotStore | null;
+  /** Opens the store of the checkpoints. The group closes that store once the group has been joined. */
+  openCheckpoints(): Promise<SnapshotStore>;
   /** The group id to join with, if the log is stored under an id that cannot be derived from the keys. */
   readonly group: GroupId | null;
 }
@@ -86,7 +85,7 @@ export interface OpenNode {
  * @throws SmaltiError `STORAGE_*`, `ABORTED`.
  */
 export async function openNode(
-  settings: MemberSettings,
+  settings: MemberSettings & Pick<GroupNaming, 'signature'>,
   keys: readonly Uint8Array[],
   transport: Transport,
   platform: Platform,
@@ -116,11 +115,12 @@ export async function openNode(
     );
   }
   try {
-    const machine = createMachine(settings);
-    await room(() => recordMachine(data, machine.signature));
-    const open = () => stores.openCheckpoints(platform, { ...store.identity, group });
-    const checkpoints = isSnapshotStateMachine(machine) ? await room(open) : null;
-    return { node, checkpoints, group: isFromComment || group === portless ? group : settings.group };
+    await room(() => recordMachine(data, settings.signature));
+    return {
+      node,
+      openCheckpoints: () => room(() => stores.openCheckpoints(platform, { ...store.identity, group })),
+      group: isFromComment || group === portless ? group : settings.group,
+    };
   } catch (error) {
     await node.close().catch(() => {});
     throw error;
@@ -142,11 +142,7 @@ export function openMemoryNode(
   plugins.use('logStore', [store]);
   plugins.use('checkpointStore', [checkpoints]);
   const node = createNode({ network: toNetworkId(settings.network), platform, store, transport });
-  return {
-    node,
-    checkpoints: isSnapshotStateMachine(createMachine(settings)) ? checkpoints : null,
-    group: settings.group,
-  };
+  return { node, openCheckpoints: async () => checkpoints, group: settings.group };
 }
 
 /** The settings that determine which group's log a directory may hold. */
@@ -155,7 +151,8 @@ export interface GroupNaming extends SettingsOrigin {
   readonly network: string;
   readonly keyFile: string;
   readonly keyComments?: readonly Uint8Array[];
-  readonly machine?: MachineFactory | undefined;
+  /** The signature of the state machine. */
+  readonly signature: string;
   /** The group id, if the key that the group was bootstrapped with is no longer accepted; otherwise null. */
   readonly group: GroupId | null;
 }
@@ -181,8 +178,7 @@ export function groupsNamed(
   keys: readonly Uint8Array[],
   hasher: Hasher,
 ): GroupsNamed {
-  const { data, network, keyFile, keyComments = [], group } = naming;
-  const { signature } = createMachine(naming);
+  const { data, network, keyFile, keyComments = [], group, signature } = naming;
   const derived = groupsOf(toNetworkId(network), keys, hasher, signature);
   const commented = groupsOf(
     toNetworkId(network),

@@ -17,6 +17,7 @@ export type { KvCheckpoints, KvLease } from './kv-checkpoints.ts';
 export { type KvMemory, memoryAdvice, memoryTrouble, nodeTrouble, UNSHARED_FRACTION } from './kv-memory.ts';
 export {
   calendarTimeOf,
+  checkedMachineOf,
   type KvAudit,
   type KvEarlierBackups,
   type KvGroup,
@@ -34,12 +35,13 @@ export type { KvTraffic, ServerCounts } from './kv-traffic.ts';
 export { byName } from './name-order.ts';
 export {
   type AnyGroup,
-  checkMachineFactory,
-  createMachine,
   type GroupOf,
+  type HandWrittenMachine,
   isKeyspace,
   KEYSPACE_SIGNATURE,
+  type MachineContext,
   type MachineFactory,
+  type MachineOpener,
   type NodeMachine,
 } from './node-machine.ts';
 export { type Certificate, NodeTls } from './node-tls.ts';

@@ -1,4 +1,13 @@
-import type { AnyStateMachine, Clock, Cursor, Meter, Random, Scheduler } from '@smalti/core';
+import {
+  type AnyCheckedMachine,
+  type AnyStateMachine,
+  CheckedMachine,
+  type Clock,
+  type Cursor,
+  type Meter,
+  type Random,
+  type Scheduler,
+} from '@smalti/core';
 import type { KvCommand, KvMachine, KvQuery, KvResult } from '@smalti/keyspace';
 import type { Group, GroupHandle } from '@smalti/raft';
 import type { AuditEntry, AuditOrder } from '../audit/audit-entry.ts';
@@ -24,6 +33,11 @@ export function usesKeyspace(service: NodeService): service is KvService {
   return isKeyspace(service.machine);
 }
 
+/** Returns the node's state machine, wrapped so that a result of the wrong shape throws an error that names the method. */
+export function checkedMachineOf({ checkedMachine, machine }: NodeService): AnyCheckedMachine {
+  return checkedMachine ?? CheckedMachine.of(machine);
+}
+
 /** The interface between a node and its servers, whichever state machine the node runs. */
 export interface NodeService<Machine = AnyStateMachine> {
   /** The node's id, version and addresses, for status replies. */
@@ -36,6 +50,8 @@ export interface NodeService<Machine = AnyStateMachine> {
   };
   /** The group's state machine. Reading it directly returns this node's local state, which may be stale. */
   readonly machine: Machine;
+  /** Makes the calls of a custom machine, and checks their results. */
+  readonly checkedMachine?: AnyCheckedMachine;
   /** Null while the log is being opened, and again when the node stops. */
   readonly group: GroupOf<Machine> | null;
   /** The group's scheduler, which the servers share; absent if they use their own. */

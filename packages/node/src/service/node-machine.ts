@@ -1,5 +1,5 @@
-import { type AnyStateMachine, checkDescriptor, type StateMachine } from '@smalti/core';
-import { KvMachine } from '@smalti/keyspace';
+import type { AnyStateMachine, StateMachine } from '@smalti/core';
+import type { KvMachine } from '@smalti/keyspace';
 import type { Group } from '@smalti/raft';
 
 /** A state machine that a node runs in place of the keyspace. The node's gateway uses the optional properties below. */
@@ -12,8 +12,46 @@ export interface NodeMachine<Command, Query, Result> extends StateMachine<Comman
   grows?(command: Command): boolean;
 }
 
-/** Creates an empty state machine. The result of `defineMachine` is such a function. */
+/** Creates an empty state machine. A node calls it once. The result of `defineMachine` is such a function. */
 export type MachineFactory = () => AnyStateMachine;
+
+/** The argument of {@link MachineOpener.open}. */
+export interface MachineContext {
+  /** The id of the node. */
+  readonly id: string;
+  /**
+   * An existing directory that only the state machine uses. The node keeps its content across restarts, but backups do not include it. A
+   * node without `data` passes a temporary directory, and removes it when it closes.
+   */
+  readonly directory: string;
+}
+
+/**
+ * A state machine that holds resources, such as a database. The signature and the versions must equal those of the opened machine. They
+ * are declared here because the node needs them before it opens its directory, and `smalti restore` never calls `open`.
+ */
+export interface MachineOpener<Machine extends AnyStateMachine = AnyStateMachine> {
+  readonly signature: string;
+  /** Default: 1. */
+  readonly version?: number;
+  /** Default: 1. */
+  readonly oldestVersion?: number;
+  /**
+   * Returns the state machine in its initial state. It must clear any state that an earlier process left in the directory, because the node
+   * then installs a checkpoint or replays the log. The node calls it once, while it holds the lock of its data directory.
+   */
+  open(context: MachineContext): Machine | Promise<Machine>;
+}
+
+/** `StateMachine` is listed because TypeScript would otherwise choose the keyspace's overloads for a machine with that declared type. */
+type EitherMachine<Command, Query, Result> =
+  | NodeMachine<Command, Query, Result>
+  | StateMachine<Command, Query, Result>;
+
+/** The `machine` option for a hand-written state machine. */
+export type HandWrittenMachine<Command, Query, Result> =
+  | (() => EitherMachine<Command, Query, Result>)
+  | MachineOpener<EitherMachine<Command, Query, Result>>;
 
 /** A group that runs the given machine. */
 export type GroupOf<Machine> =
@@ -29,26 +67,4 @@ export const KEYSPACE_SIGNATURE: KvMachine['signature'] = 'smalti/kv/2';
 /** Returns true if the machine is the built-in keyspace, which collections, Redis and the `/kv` routes need. */
 export function isKeyspace(machine: Pick<AnyStateMachine, 'signature'>): machine is KvMachine {
   return machine.signature === KEYSPACE_SIGNATURE;
-}
-
-/** Creates the machine that the `machine` setting names, or the keyspace. */
-export function createMachine({
-  machine,
-}: {
-  readonly machine?: MachineFactory | undefined;
-}): AnyStateMachine {
-  return machine === undefined ? new KvMachine() : machine();
-}
-
-/** Validates the `machine` setting, before a node touches its directory. @throws RangeError that states the violated rule. */
-export function checkMachineFactory(value: unknown): MachineFactory {
-  const rule = 'must be the result of defineMachine, or a function that returns a new StateMachine';
-  if (typeof value !== 'function' || /^class\b/.test(Function.prototype.toString.call(value)))
-    throw new RangeError(`${rule}, such as () => new MyMachine()`);
-  const machine: Partial<AnyStateMachine> | undefined = value();
-  if (typeof machine?.signature !== 'string') throw new RangeError(`${rule}: its result has no signature`);
-  checkDescriptor(machine.descriptor, 'state-machine');
-  // A node replays its log into the state machine, so a reused instance would apply commands twice.
-  if (machine === value()) throw new RangeError(`${rule}: it returns the same object each time`);
-  return value as MachineFactory;
 }

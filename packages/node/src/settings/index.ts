@@ -1,6 +1,13 @@
 export { type ClientTls, certificateOf } from './certificates.ts';
 export type { LogLevel } from './checks.ts';
 export { type GroupKeys, readKeyFile } from './key-file.ts';
+export {
+  createMachine,
+  type DeclaredMachine,
+  declaredMachine,
+  markUsed,
+  openMachine,
+} from './machine-setting.ts';
 export { nodeSettings } from './node-settings.ts';
 export { passwordsOf } from './passwords.ts';
 export { type SettingsOrigin, settingName } from './schema.ts';

@@ -4,8 +4,8 @@
  */
 import { MAX_PAYLOAD_BYTES } from '@smalti/core';
 import { PLUGIN_CHECKS, type Plugins } from '../plugins/kinds.ts';
-import { checkMachineFactory } from '../service/node-machine.ts';
 import * as checks from './checks.ts';
+import { checkMachineSetting } from './machine-setting.ts';
 
 /** The kind of value that a setting takes. */
 export interface ValueType<T = unknown> {
@@ -514,9 +514,9 @@ export const SETTINGS = {
   machine: {
     fileKey: 'machine',
     option: 'machine',
-    type: { check: checkMachineFactory, ts: 'MachineFactory' },
+    type: { check: checkMachineSetting, ts: 'MachineFactory | MachineOpener' },
     defaultText: 'the built-in keyspace',
-    help: 'A custom state machine: the result of `defineMachine`, or a function that returns a new `StateMachine`.',
+    help: 'A custom state machine: the result of `defineMachine`, a function that returns a new `StateMachine`, or an object whose `open` does.',
   },
   plugins: {
     fileKey: 'plugins',

@@ -1,7 +1,7 @@
 import type { GroupId, Preference } from '@smalti/core';
 import type { AutopilotOptions, CheckpointOptions, Limits, Timing } from '@smalti/raft';
 import type { Plugins } from '../plugins/index.ts';
-import type { MachineFactory } from '../service/index.ts';
+import type { MachineFactory, MachineOpener } from '../service/index.ts';
 import type { LogLevel } from './checks.ts';
 import type { SettingsOrigin, SettingValues } from './schema.ts';
 
@@ -93,7 +93,7 @@ export interface MemberSettings extends SettingsOrigin {
   readonly sync: SyncChoice;
   readonly plugins?: Plugins;
   /** Creates the node's state machine; absent if the node runs the keyspace. */
-  readonly machine?: MachineFactory | undefined;
+  readonly machine?: MachineFactory | MachineOpener | undefined;
   /** Applies only to a standalone process. An embedding program passes a logger instead. */
   readonly logLevel?: LogLevel;
 }
@@ -148,8 +148,8 @@ export interface StartSettings {
   readonly fresh: boolean;
   /** The nodes' config file or module, if there is one. */
   readonly config?: string;
-  /** The name of the custom machine that the config module sets. Nodes with a custom machine open no Redis port. */
-  readonly machineName?: string;
+  /** The custom machine that the config module sets. Nodes with a custom machine open no Redis port. */
+  readonly machine?: MachineFactory | MachineOpener;
   readonly logLevel: LogLevel;
   /** The nodes' password file; null to use the environment. */
   readonly passwordFile?: string | null;

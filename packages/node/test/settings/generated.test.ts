@@ -21,7 +21,7 @@ it('generates the option types from the schema', async () => {
 import type { Preference } from '@smalti/core';
 import type { LoggerLike } from '@smalti/platform-node';
 import type { Plugins } from '../../plugins/index.ts';
-import type { MachineFactory } from '../../service/index.ts';
+import type { MachineFactory, MachineOpener } from '../../service/index.ts';
 import type { Section } from '../../settings/schema.ts';
 import type { OpenTelemetryMeter, OpenTelemetryTracer } from '../../telemetry/index.ts';
 

@@ -11,7 +11,7 @@ import {
   kvResults,
   MAX_ANSWER_BYTES,
 } from '@smalti/keyspace';
-import { type NodeService, usesKeyspace } from '@smalti/node/internal';
+import { checkedMachineOf, type NodeService, usesKeyspace } from '@smalti/node/internal';
 
 /**
  * The maximum size of a subscription request, which a node keeps for as long as the subscription lasts. A request names only one
@@ -51,7 +51,7 @@ export function callErrorOf(error: unknown): SmaltiError {
 /** @throws SmaltiError `ENCODING`, like the other decoders in this file. */
 export function decodeCommand(service: NodeService, bytes: Uint8Array): unknown {
   return decoded('command', () => {
-    if (!usesKeyspace(service)) return service.machine.commands.decode(new Uint8Array(bytes));
+    if (!usesKeyspace(service)) return checkedMachineOf(service).commands.decode(new Uint8Array(bytes));
     const command = decodePlain(bytes) as KvCommand;
     if (command.limits !== undefined) throw new RangeError('a client may not set the limits of a command');
     return normalized(kvCommands, command);
@@ -62,7 +62,7 @@ export function decodeQuery(service: NodeService, bytes: Uint8Array): unknown {
   return decoded('query', () =>
     usesKeyspace(service)
       ? normalized(kvQueries, decodePlain(bytes) as KvQuery)
-      : service.machine.queries.decode(new Uint8Array(bytes)),
+      : checkedMachineOf(service).queries.decode(new Uint8Array(bytes)),
   );
 }
 

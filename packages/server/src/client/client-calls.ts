@@ -9,7 +9,7 @@ import {
   toClientSessionId,
 } from '@smalti/core';
 import { Fifo, type KvQuery, type KvResult, READ_BARRIER } from '@smalti/keyspace';
-import { type Gateway, gatewayOf, SendWindow, usesKeyspace } from '@smalti/node/internal';
+import { checkedMachineOf, type Gateway, gatewayOf, SendWindow, usesKeyspace } from '@smalti/node/internal';
 import type { Consistency, GroupHandle } from '@smalti/raft';
 import { HANDSHAKE_MS, PAGED_READ_MS, transferMs } from '../shares/costs.ts';
 import type { Tenant } from '../shares/tenant.ts';
@@ -316,7 +316,10 @@ export class ClientCalls {
       },
       (error: SmaltiError) => {
         this.#count('fills', -1);
-        if (VERDICTS.has(error.code)) outbox.fail(id, error);
+        // The session table knows only that the result codec failed. This node's own error has the reason.
+        const hasReason =
+          error.code === 'ENCODING' && refusal.code === 'ENCODING' && refusal.outcome === error.outcome;
+        if (VERDICTS.has(error.code)) outbox.fail(id, hasReason ? refusal : error);
         else outbox.end(error);
       },
     );
@@ -403,7 +406,7 @@ export class ClientCalls {
       const { service } = this.#context;
       bytes = usesKeyspace(service)
         ? encodeKvResult(result as KvResult)
-        : service.machine.results.encode(result);
+        : checkedMachineOf(service).results.encode(result);
     } catch (error) {
       const text = `the machine's codec rejected the result: ${callErrorOf(error).message}`;
       this.#outbox.fail(id, new SmaltiError('ENCODING', text, { outcome }));

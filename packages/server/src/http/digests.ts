@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { isSnapshotStateMachine, SmaltiError, type Snapshot } from '@smalti/core';
-import { type AnyGroup, isKeyspace, type NodeService } from '@smalti/node/internal';
+import { type AnyStateMachine, isSnapshotStateMachine, SmaltiError, type Snapshot } from '@smalti/core';
+import { type AnyGroup, checkedMachineOf, isKeyspace, type NodeService } from '@smalti/node/internal';
 
 /** A digest of the whole state after the entry at that index was applied. */
 export interface Digest {
@@ -156,13 +156,14 @@ export class Digests {
 }
 
 /** Takes a snapshot of a node's state machine in O(1). */
-function captureOf({ machine, group }: NodeService): { digest(): Promise<string>; release(): void } {
-  if (isKeyspace(machine)) return machine.capture();
+function captureOf(service: NodeService): { digest(): Promise<string>; release(): void } {
+  if (isKeyspace(service.machine)) return service.machine.capture();
+  const machine: AnyStateMachine = checkedMachineOf(service);
   if (!isSnapshotStateMachine(machine)) {
     const text = `the state machine ${machine.descriptor.name} has no snapshots, so its state has no digest`;
     throw new SmaltiError('BAD_OPTION', text);
   }
-  const snapshot = machine.createSnapshot(group?.status().machineVersion.inForce ?? 1);
+  const snapshot = machine.createSnapshot(service.group?.status().machineVersion.inForce ?? 1);
   return { digest: () => digestOf(snapshot), release: () => snapshot.release() };
 }
 

@@ -1,6 +1,6 @@
 import { checkOptions, type LogFields, type OptionNames } from '@smalti/core';
 import type { MachineDefinition } from '@smalti/machine';
-import type { NodeMachine } from '@smalti/node';
+import type { HandWrittenMachine } from '@smalti/node';
 import type { SimRandom } from '@smalti/simulator';
 import type { DefinedMember, MachineMember } from '../machine-member.ts';
 import type { Smalti } from '../smalti.ts';
@@ -94,7 +94,7 @@ export function explore<Commands, Queries>(
 ): Promise<void>;
 /** Explores a scenario on clusters that run a hand-written `StateMachine`. */
 export function explore<Command, Query, Result>(
-  options: ExploreOptions & { readonly machine: () => NodeMachine<Command, Query, Result> },
+  options: ExploreOptions & { readonly machine: HandWrittenMachine<Command, Query, Result> },
   scenario: Scenario<MachineMember<Command, Query, Result>>,
 ): Promise<void>;
 /**

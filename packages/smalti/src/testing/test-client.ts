@@ -1,5 +1,5 @@
 import { Connection, DefinedClient, MachineClient, SmaltiClient } from '@smalti/client/internal';
-import type { Clock } from '@smalti/core';
+import type { AnyStateMachine, Clock } from '@smalti/core';
 import { isMachineDefinition } from '@smalti/machine';
 import { toLogger } from '@smalti/platform-node';
 import type { SimNode } from '@smalti/simulator';
@@ -9,6 +9,8 @@ import type { TestHosts } from './test-hosts.ts';
 import type { TestNodeOptions } from './test-node.ts';
 
 interface TestClientOptions extends TestNodeOptions {
+  /** The signature and the codecs of a hand-written machine. */
+  readonly codecs?: AnyStateMachine | undefined;
   readonly password?: string;
   readonly ticket?: () => Promise<string>;
   /** Returns the node that a dial reaches, as a load balancer does. Default: the node that is dialled. */
@@ -33,14 +35,14 @@ export class TestClient {
   /** Starts a process, and resolves once one of the nodes has accepted its client. The caller must drive the clock. */
   async start(
     nodes: readonly string[],
-    { machine, logger, password, ticket, route, clock }: TestClientOptions,
+    { machine, logger, password, ticket, route, clock, codecs }: TestClientOptions,
   ): Promise<MemberApi> {
     const { time, sockets } = this.#hosts;
     this.crash();
     this.host.restart();
     const calls = new DrivenCalls(time, `the client ${this.id} has stopped: call cluster.connect() again`);
     this.#calls = calls;
-    const custom = !machine || isMachineDefinition(machine) ? machine : machine();
+    const custom = !machine || isMachineDefinition(machine) ? machine : codecs;
     const ports = time.portsOf(this.host);
     const connection = new Connection(
       {

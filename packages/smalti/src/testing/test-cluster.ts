@@ -2,7 +2,7 @@ import { inspect } from 'node:util';
 import type { DefinedClient, MachineClient, SmaltiClient } from '@smalti/client';
 import { checkOptions, SmaltiError } from '@smalti/core';
 import type { MachineDefinition } from '@smalti/machine';
-import type { MemberOptions, NodeMachine } from '@smalti/node';
+import type { HandWrittenMachine, MemberOptions } from '@smalti/node';
 import type { DefinedMember, MachineMember } from '../machine-member.ts';
 import type { Smalti } from '../smalti.ts';
 import { CLUSTER_INTERNALS } from './cluster-internals.ts';
@@ -64,11 +64,11 @@ export function testCluster<Commands, Queries>(
 ): Promise<TestCluster<DefinedMember<Commands, Queries>>>;
 /** Starts a test cluster that runs a hand-written `StateMachine`. */
 export function testCluster<Command, Query, Result>(
-  options: TestClusterOptions & { readonly machine: () => NodeMachine<Command, Query, Result> },
+  options: TestClusterOptions & { readonly machine: HandWrittenMachine<Command, Query, Result> },
 ): Promise<TestCluster<MachineMember<Command, Query, Result>>>;
 /**
  * Starts a cluster of complete Smalti nodes in this process, on virtual time, with a simulated network and stores in memory. Resolves when every
- * node can read and write. The cluster uses no port, file or real timer.
+ * node can read and write. The cluster uses no port or real timer, and no files but those of a machine's `open`.
  *
  * @throws SmaltiError `BAD_OPTION`.
  */
@@ -117,13 +117,18 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
   static async start(options: TestClusterOptions): Promise<TestCluster<unknown>> {
     checkOptions('testCluster', options, OPTIONS);
     const cluster = new TestCluster<unknown>(options);
-    await cluster.run(Promise.all(cluster.#nodes.map((node) => node.start())));
-    await cluster.#until('the cluster to start', () =>
-      cluster.#nodes.every(({ process }) => {
-        const version = process?.member.group.status().machineVersion;
-        return process?.member.online === true && version?.inForce === version?.newest;
-      }),
-    );
+    try {
+      await cluster.run(Promise.all(cluster.#nodes.map((node) => node.start())));
+      await cluster.#until('the cluster to start', () =>
+        cluster.#nodes.every(({ process }) => {
+          const version = process?.member.group.status().machineVersion;
+          return process?.member.online === true && version?.inForce === version?.newest;
+        }),
+      );
+    } catch (error) {
+      await cluster.close();
+      throw error;
+    }
     return cluster;
   }
 
@@ -163,7 +168,8 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
     const known = this.#clients.find((client) => client.id === id);
     const client = known ?? new TestClient(id, this.#hosts);
     if (known === undefined) this.#clients.push(client);
-    return (await this.run(client.start(nodes, this.#options))) as ClientOf<Node>;
+    const codecs = this.#nodes[0]?.machine.current?.inner;
+    return (await this.run(client.start(nodes, { ...this.#options, codecs }))) as ClientOf<Node>;
   }
 
   /** Moves the clock until a majority follows a leader that it can reach, and returns the leader's name. @throws SmaltiError `TIMEOUT`. */
@@ -263,6 +269,7 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
   async close(): Promise<void> {
     for (const host of [...this.#clients, ...this.#nodes]) host.crash();
     this.#hosts.loops.close();
+    for (const node of this.#nodes) await node.machine.dispose();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -15,6 +15,7 @@ import { apiOf, type MemberApi } from '../open-smalti.ts';
 import { DrivenCalls } from './driven-calls.ts';
 import { TestEndpoint } from './test-endpoint.ts';
 import type { TestHosts } from './test-hosts.ts';
+import { TestMachine } from './test-machine.ts';
 
 /** The options of `openSmalti` that apply to the nodes of a test cluster. */
 export type TestNodeOptions = Pick<MemberOptions, 'timing' | 'limits' | 'checkpoints' | 'machine' | 'logger'>;
@@ -48,6 +49,7 @@ interface Stores {
 export class TestNode {
   readonly id: string;
   readonly host: SimNode;
+  readonly machine: TestMachine;
   /** Null while the node is down. */
   process: Process | null = null;
   /** A change applies at the next start. */
@@ -64,6 +66,7 @@ export class TestNode {
     this.#hosts = hosts;
     this.config = config;
     this.host = hosts.time.simulation.node(id);
+    this.machine = new TestMachine(id, hosts.time);
   }
 
   /** The stores of the newest process; null before the first start. */
@@ -75,12 +78,16 @@ export class TestNode {
   async start(): Promise<void> {
     const { time, hub, sockets } = this.#hosts;
     const { options, protocols, settings, heap } = this.config;
+    const all = this.#settings();
+    const preparing = this.machine.prepare(all.machine);
+    const machine = preparing === undefined ? all.machine : await preparing;
     this.host.restart();
     const ports = time.portsOf(this.host);
     const logger = toLogger(options.logger ?? { error: console.error }).with({ node: this.id });
     const events = {
       online: () => {},
-      starting({ machine }: KvNode<AnyStateMachine>) {
+      starting: ({ machine, checkedMachine }: KvNode<AnyStateMachine>) => {
+        this.machine.track(checkedMachine);
         if (isKeyspace(machine)) machine.keepRecentChanges();
       },
     };
@@ -90,7 +97,7 @@ export class TestNode {
       sockets.listen(this.host, this.id, this.endpoint.accept);
       return this.endpoint;
     };
-    const member = (await KvNode.start(this.#settings(), keysOf({}).keys, logger, events, undefined, {
+    const member = (await KvNode.start({ ...all, machine }, keysOf({}).keys, logger, events, undefined, {
       ports,
       ...(heap && { heap }),
       plugins: { transport: hub, ...settings?.plugins },
@@ -125,6 +132,7 @@ export class TestNode {
     this.#hosts.hub.kill(this.id);
     this.#stores?.log.crash();
     this.#stores?.checkpoints.crash();
+    this.machine.crash();
   }
 
   /** Makes the log's store fail for the rest of this process's lifetime. */

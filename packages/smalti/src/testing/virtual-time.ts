@@ -46,6 +46,8 @@ export class VirtualTime {
   /** True from the moment that the clock starts to move until it stops again. */
   #isMoving = false;
   #isRunning = false;
+  /** The end of the real work that the simulation waits for, or null. */
+  #held: Promise<unknown> | null = null;
   /** Callbacks that wait until no event is due. */
   readonly #awaitingRest: (() => void)[] = [];
 
@@ -159,6 +161,17 @@ export class VirtualTime {
     return this.#isMoving ? call : this.drive(call, abandoned);
   }
 
+  /** Runs work that uses real I/O, after any earlier such work. No event runs meanwhile, so a seed still replays exactly. */
+  hold<T>(work: () => Promise<T>): Promise<T> {
+    const result = this.#held?.then(work) ?? work();
+    const end = (): void => {
+      if (this.#held === held) this.#held = null;
+    };
+    const held = result.then(end, end);
+    this.#held = held;
+    return result;
+  }
+
   /** Runs the events that are due, unless that is already happening. */
   wake(): void {
     if (this.#isRunning) return;
@@ -171,7 +184,8 @@ export class VirtualTime {
     try {
       for (;;) {
         await simulation.settle();
-        if (simulation.nextAt <= simulation.now) simulation.step();
+        if (this.#held !== null) await this.#held;
+        else if (simulation.nextAt <= simulation.now) simulation.step();
         else if (this.#awaitingRest.length > 0) {
           if (this.#driven === 0) this.#isMoving = false;
           for (const resolve of this.#awaitingRest.splice(0)) resolve();

@@ -2,7 +2,7 @@
 import type { Preference } from '@smalti/core';
 import type { LoggerLike } from '@smalti/platform-node';
 import type { Plugins } from '../../plugins/index.ts';
-import type { MachineFactory } from '../../service/index.ts';
+import type { MachineFactory, MachineOpener } from '../../service/index.ts';
 import type { Section } from '../../settings/schema.ts';
 import type { OpenTelemetryMeter, OpenTelemetryTracer } from '../../telemetry/index.ts';
 
@@ -62,8 +62,8 @@ export interface MemberOptions extends ServerOptions {
   readonly limits?: Section<'limits'>;
   /** When checkpoints are taken, and how fast they are written. */
   readonly checkpoints?: Section<'checkpoints'>;
-  /** A custom state machine: the result of `defineMachine`, or a function that returns a new `StateMachine`. Default: the built-in keyspace. */
-  readonly machine?: MachineFactory;
+  /** A custom state machine: the result of `defineMachine`, a function that returns a new `StateMachine`, or an object whose `open` does. Default: the built-in keyspace. */
+  readonly machine?: MachineFactory | MachineOpener;
   /** Replaces the stores or the transport, and adds an archive, sync strategies, discovery or a ticket validator. */
   readonly plugins?: Plugins;
   /** Receives the log: `console`, pino, winston, or any object with some of their methods. Default: warnings and errors on stderr. */

@@ -1,0 +1,139 @@
+/** The `machine` setting. Validating it calls nothing, because a state machine may hold files, and each command needs at most one. */
+import {
+  type AnyStateMachine,
+  CheckedMachine,
+  checkDescriptor,
+  isThenable,
+  machineError,
+  PluginMismatch,
+  versionsOf,
+} from '@smalti/core';
+import { KvMachine } from '@smalti/keyspace';
+import {
+  isKeyspace,
+  type MachineContext,
+  type MachineFactory,
+  type MachineOpener,
+} from '../service/node-machine.ts';
+import { UsageError } from './usage-error.ts';
+
+const RULE =
+  'must be the result of defineMachine, a function that returns a new StateMachine, or { signature, version, oldestVersion, open }';
+
+/** A node replays its log into the state machine, so an instance that is used again would apply commands twice. */
+const used = new WeakSet<object>();
+const declarations = new WeakMap<MachineFactory, Promise<DeclaredMachine>>();
+
+/** What a command needs to know of a state machine that it does not run. */
+export interface DeclaredMachine extends Pick<MachineOpener, 'signature' | 'version' | 'oldestVersion'> {
+  readonly name: string;
+}
+
+/** @throws RangeError that states the violated rule. */
+export function checkMachineSetting(value: unknown): MachineFactory | MachineOpener {
+  if (typeof value === 'function' && !/^class\b/.test(Function.prototype.toString.call(value)))
+    return value as MachineFactory;
+  const opener: Partial<MachineOpener> = Object(value);
+  if (typeof value !== 'object' || typeof opener.open !== 'function' || 'apply' in opener)
+    throw new RangeError(`${RULE}; for a class or an instance, pass () => new MyMachine()`);
+  if (typeof opener.signature !== 'string' || opener.signature === '')
+    throw new RangeError(`${RULE}: its signature is missing`);
+  if (isKeyspace(opener as MachineOpener))
+    throw new RangeError(`has the signature of the built-in keyspace: choose another, or omit the setting`);
+  versionsOf(opener);
+  return value as MachineOpener;
+}
+
+/** Calls a `machine` function. @throws UsageError if the result is no new state machine; what the function throws. */
+export function createMachine(create: MachineFactory): AnyStateMachine {
+  const machine = create();
+  const flaw = flawOf(machine);
+  if (flaw === null) return markUsed(machine);
+  void discard(machine);
+  throw new UsageError('machine', create, `${RULE}: ${flaw}`);
+}
+
+/** Records that a node runs this state machine, so that no other node accepts it. */
+export function markUsed(machine: AnyStateMachine): AnyStateMachine {
+  used.add(machine);
+  return machine;
+}
+
+/**
+ * Calls an opener, and compares the state machine with the declaration, on which the group's id and `smalti restore` rely.
+ * @throws SmaltiError `MACHINE_FAILED`, `PLUGIN_MISMATCH`. No machine is left open then.
+ */
+export async function openMachine(opener: MachineOpener, context: MachineContext): Promise<AnyStateMachine> {
+  const method = `open of the state machine ${opener.signature}`;
+  let machine: AnyStateMachine;
+  try {
+    machine = await opener.open(context);
+  } catch (error) {
+    throw machineError(method, error);
+  }
+  try {
+    const flaw = flawOf(machine);
+    if (flaw !== null)
+      throw new PluginMismatch('PLUGIN_MISMATCH', `${method} must return a new StateMachine: ${flaw}`);
+    checkDescriptor(machine.descriptor, 'state-machine');
+    const [declared, found] = [describe(opener), describe(machine)];
+    if (declared === found) return machine;
+    const text = `${method} returned a machine with ${found}, but the option machine declares ${declared}: make them equal`;
+    throw new PluginMismatch('PLUGIN_MISMATCH', text);
+  } catch (error) {
+    await discard(machine);
+    throw error;
+  }
+}
+
+/** Returns the declaration of the configured state machine, or of the keyspace. Only a function is called, once, and its machine is closed. */
+export function declaredMachine(
+  setting: MachineFactory | MachineOpener | undefined,
+): Promise<DeclaredMachine> {
+  if (typeof setting === 'object') return Promise.resolve(declarationOf(setting, setting.signature));
+  const create = setting ?? newKeyspace;
+  const declaration = declarations.get(create) ?? inspect(create);
+  declarations.set(create, declaration);
+  return declaration;
+}
+
+/** Closes a refused machine, unless a node runs it. The reason for the refusal matters more than an error of `close`. */
+async function discard(machine: AnyStateMachine): Promise<void> {
+  if (used.has(machine) || typeof machine?.close !== 'function') return;
+  await CheckedMachine.of(machine)
+    .close()
+    ?.catch(() => {});
+}
+
+function newKeyspace(): AnyStateMachine {
+  return new KvMachine();
+}
+
+async function inspect(create: MachineFactory): Promise<DeclaredMachine> {
+  const machine = createMachine(create);
+  try {
+    checkDescriptor(machine.descriptor, 'state-machine');
+    return declarationOf(machine, machine.descriptor.name);
+  } finally {
+    await CheckedMachine.of(machine).close();
+  }
+}
+
+function declarationOf(source: Omit<DeclaredMachine, 'name'>, name: string): DeclaredMachine {
+  const { signature, version = 1, oldestVersion = 1 } = source;
+  return { name, signature, version, oldestVersion };
+}
+
+function describe({ signature, version = 1, oldestVersion = 1 }: Omit<DeclaredMachine, 'name'>): string {
+  return `signature ${signature}, version ${version} and oldestVersion ${oldestVersion}`;
+}
+
+/** Returns why a value cannot serve as a node's state machine, or null. */
+function flawOf(machine: AnyStateMachine): string | null {
+  if (isThenable(machine)) {
+    machine.then(undefined, () => {});
+    return 'it returned a promise, which only open may do';
+  }
+  if (typeof machine?.signature !== 'string') return 'its result has no signature';
+  return used.has(machine) ? 'it returns the same object each time' : null;
+}

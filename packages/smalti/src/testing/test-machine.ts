@@ -1,0 +1,76 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type AnyCheckedMachine, type AnyStateMachine, SmaltiError } from '@smalti/core';
+import type { MachineOpener, MemberSettings } from '@smalti/node';
+import { openMachine } from '@smalti/node/internal';
+import type { VirtualTime } from './virtual-time.ts';
+
+type Setting = MemberSettings['machine'];
+
+/** Opens and closes the state machines of one test node. Both may use real I/O, so the simulation waits for them. */
+export class TestMachine {
+  readonly #id: string;
+  readonly #time: VirtualTime;
+  /** The directory outlasts the node's processes, as it does on a real host. */
+  #directory: string | null = null;
+  #current: AnyCheckedMachine | null = null;
+  /** Counts the ends of processes, so that a start notices a crash while it waits. */
+  #crashes = 0;
+
+  constructor(id: string, time: VirtualTime) {
+    this.#id = id;
+    this.#time = time;
+  }
+
+  /** The state machine of the newest process; null before the first start. */
+  get current(): AnyCheckedMachine | null {
+    return this.#current;
+  }
+
+  /** Takes over the machine of a new process. Whoever closes that machine, the simulation then waits. */
+  track(machine: AnyCheckedMachine): void {
+    this.#current = machine;
+    if (typeof machine.inner.close !== 'function') return;
+    const close = machine.close.bind(machine);
+    let closing: Promise<void> | undefined;
+    machine.close = () => {
+      closing ??= this.#time.hold(async () => close());
+      return closing;
+    };
+  }
+
+  /**
+   * Waits until the previous machine is closed, and runs an opener. Returns the `machine` setting for the next process, or undefined if
+   * there is nothing to wait for.
+   * @throws SmaltiError `STOPPED` if the node crashes meanwhile; the errors of `open`.
+   */
+  prepare(setting: Setting): Promise<Setting> | undefined {
+    if (typeof setting !== 'object' && typeof this.#current?.inner.close !== 'function') return undefined;
+    const crashes = this.#crashes;
+    return this.#time.hold(async () => {
+      const opened = typeof setting === 'object' ? await this.#open(setting) : null;
+      if (crashes === this.#crashes) return opened === null ? setting : () => opened;
+      await opened?.close?.();
+      throw new SmaltiError('STOPPED', `${this.#id} has crashed while it was starting`);
+    });
+  }
+
+  /** Closes the machine of a process that has ended, as an operating system would free its files. An error has no caller to go to. */
+  crash(): void {
+    this.#crashes += 1;
+    this.#current?.close()?.catch(() => {});
+  }
+
+  /** Waits for pending calls of `open` and `close`, and removes the directory. */
+  dispose(): Promise<void> {
+    return this.#time.hold(async () => {
+      if (this.#directory !== null) rmSync(this.#directory, { recursive: true, force: true });
+    });
+  }
+
+  #open(opener: MachineOpener): Promise<AnyStateMachine> {
+    this.#directory ??= mkdtempSync(join(tmpdir(), 'smalti-machine-'));
+    return openMachine(opener, { id: this.#id, directory: this.#directory });
+  }
+}

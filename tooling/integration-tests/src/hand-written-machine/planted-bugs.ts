@@ -1,0 +1,27 @@
+import { type Bug, foundBy } from '@smalti/simulation/bug';
+
+/** Bugs in the calls of a hand-written state machine. */
+export const BUGS: readonly Bug[] = [
+  ...foundBy(
+    'packages/smalti/test/machine-mistakes.test.ts',
+    /never serves a state that lacks acknowledged writes/,
+    {
+      'lossy-install-accepted': {
+        what: 'A node serves a state from which the install has dropped items',
+        marks: { 'item-count': 'true' },
+      },
+      'promise-taken-for-done': {
+        what: 'A node goes on while the promise of installSnapshot is pending',
+        file: 'packages/core/src/machine/checked-machine.ts',
+        find: 'synchronous(Reflect.apply(inner[method], inner, args), this.#names[method])',
+        replace: 'Reflect.apply(inner[method], inner, args)',
+      },
+    },
+  ),
+  ...foundBy('packages/smalti/test/machine-life-cycle.test.ts', /hold the commands of many callers/, {
+    'batch-left-open': {
+      what: 'A batch stays open while the node yields to the event loop',
+      marks: { 'batch-ends-before-yield': 'undefined' },
+    },
+  }),
+];
