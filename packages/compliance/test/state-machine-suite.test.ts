@@ -1,4 +1,4 @@
-import { jsonCodec, noopMachine, RejectCommand } from '@smalti/core';
+import { jsonCodec, noopMachine, RejectCommand, type SnapshotStateMachine } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import { failuresOf, registerCases, type StateMachineFactory, stateMachineSuite } from '../src/index.ts';
 import { datedShelves, type VersionBugs } from './dated-shelves.ts';
@@ -40,6 +40,44 @@ const jsonTotal: StateMachineFactory<{ add: number }, void, number | undefined> 
   query: () => {},
 };
 registerCases({ describe, it }, 'a machine with jsonCodec', stateMachineSuite(jsonTotal, { seeds: 2 }));
+
+describe('the state machine suite, on a machine with a life cycle', () => {
+  type Shelves = ReturnType<ReturnType<typeof shelves>['create']> &
+    SnapshotStateMachine<unknown, unknown, unknown>;
+  const failures = async (change: (machine: Shelves) => object, abilities = ABILITIES) => {
+    const factory = shelves({}, abilities);
+    const create = () => {
+      const machine = factory.create() as Shelves;
+      return Object.assign(machine, change(machine));
+    };
+    const found = await failuresOf(stateMachineSuite({ ...factory, create }, { seeds: 1 }));
+    return found.map(({ error }) => String(error)).join('\n');
+  };
+
+  it('closes every machine, and accepts batches that change nothing', async () => {
+    let open = 0;
+    const change = () => {
+      open += 1;
+      return { beginBatch() {}, endBatch() {}, close: async () => open-- };
+    };
+    expect([await failures(change, [...ABILITIES, 'group-commit']), open]).toEqual(['', 0]);
+  });
+
+  it('detects a state that depends on the borders of batches', async () => {
+    const change = (machine: Shelves) => ({
+      endBatch: () => machine.installSnapshot(machine.emptySnapshot(1)),
+    });
+    expect(await failures(change, [...ABILITIES, 'group-commit'])).toContain(
+      'state-machine/group-commit, seed 1',
+    );
+  });
+
+  it('names a method that returns a promise', async () => {
+    expect(await failures(() => ({ installSnapshot: () => Promise.resolve() }))).toMatch(
+      /installSnapshot of .* returned a promise/,
+    );
+  });
+});
 
 describe('the state machine suite', () => {
   const failure = async (bugs: Bugs, id: string, abilities = ABILITIES): Promise<string | null> => {

@@ -6,16 +6,17 @@ import type { SimRandom } from '@smalti/simulator';
  *
  * - `rejects`: some of the factory's commands are rejected with `RejectCommand`;
  * - `batches`: it has `applyBatch`;
+ * - `group-commit`: it has `beginBatch` or `endBatch`;
  * - `time`: it has `tick` or `nextDeadline`;
  * - `snapshot`: it is a `SnapshotStateMachine`;
  * - `versions`: it supports more than one version, and is compared with `older`.
  */
-export type StateMachineAbility = 'rejects' | 'batches' | 'time' | 'snapshot' | 'versions';
+export type StateMachineAbility = 'rejects' | 'batches' | 'group-commit' | 'time' | 'snapshot' | 'versions';
 
 /** Creates the state machines, commands and queries that the suite uses. */
 export interface StateMachineFactory<Command, Query, Result> {
   readonly abilities: readonly StateMachineAbility[];
-  /** Creates an empty state machine that shares no state with other instances. */
+  /** Creates an empty state machine that shares no state with other instances. The suite calls its `close` at the end of the case. */
   create(): StateMachine<Command, Query, Result>;
   /**
    * Generates a command, using only `random`. Use few keys so that commands conflict, and cover every kind of command, including

@@ -1,5 +1,6 @@
 import {
   type AnyStateMachine,
+  CheckedMachine,
   type Codec,
   checkDescriptor,
   decodeTrusted,
@@ -33,9 +34,10 @@ export const plainCases: readonly MachineCase[] = [
     id: 'declared',
     title: 'has exactly the abilities that it declares',
     run(factory) {
-      const machine = factory.create();
+      const machine = CheckedMachine.of(factory.create()).inner;
       const has = {
         batches: machine.applyBatch !== undefined,
+        'group-commit': machine.beginBatch !== undefined || machine.endBatch !== undefined,
         time: machine.tick !== undefined || machine.nextDeadline !== undefined,
         snapshot: isSnapshotStateMachine(machine),
         versions: isOfVersions(machine),
@@ -51,8 +53,8 @@ export const plainCases: readonly MachineCase[] = [
     id: 'identity',
     title: 'has the same signature and versions in every instance',
     run(factory) {
-      const [one, other] = [factory.create(), factory.create()];
-      check(one !== other, 'create should return a new machine each time');
+      const [one, other] = [CheckedMachine.of(factory.create()), CheckedMachine.of(factory.create())];
+      check(one.inner !== other.inner, 'create should return a new machine each time');
       check(one.signature !== '', 'the signature is empty');
       same(one.signature, other.signature, 'the signature');
       same(versionsOf(one), versionsOf(other), 'the supported versions');
@@ -180,6 +182,31 @@ export const plainCases: readonly MachineCase[] = [
         const random = new SimRandom(`batches ${seed} ${most}`);
         same(batched.runInBatches(steps, most, random), outcomes, `the outcomes of batches of up to ${most}`);
         same(batched.render(seed), single.render(seed), `the state after batches of up to ${most}`);
+      }
+    },
+  },
+  {
+    id: 'group-commit',
+    title: 'gives the same results wherever beginBatch and endBatch fall',
+    requires: ['group-commit'],
+    seeded: true,
+    run(factory, seed) {
+      const steps = historyOf(factory, seed, LENGTH);
+      const whole = new Replica(factory);
+      const outcomes = whole.run(steps);
+      for (const chance of [1, 0.2]) {
+        const replica = new Replica(factory);
+        const random = new SimRandom(`group commit ${seed} ${chance}`);
+        const found = steps.flatMap((step) => {
+          if (random.chance(chance)) CheckedMachine.of(replica.machine).finishBatch();
+          return replica.run([step]);
+        });
+        same(found, outcomes, 'the outcomes of short batches, compared with one long batch');
+        same(
+          replica.render(seed),
+          whole.render(seed),
+          'the state after short batches, compared with one long batch',
+        );
       }
     },
   },

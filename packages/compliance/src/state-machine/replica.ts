@@ -1,6 +1,7 @@
 import {
   decodeTrusted,
   isSnapshotStateMachine,
+  PluginMismatch,
   RejectCommand,
   type Snapshot,
   type SnapshotItem,
@@ -84,9 +85,10 @@ export class Replica<C, Q, R> {
     return this.snapshots.createSnapshot(this.version);
   }
 
-  /** Installs a snapshot that was taken at `version`. */
+  /** Installs a snapshot that was taken at `version`, and releases it, as the runtime does. */
   install(snapshot: Snapshot, version: number): void {
     this.snapshots.installSnapshot(snapshot);
+    snapshot.release();
     this.version = version;
   }
 
@@ -107,6 +109,7 @@ export class Replica<C, Q, R> {
     try {
       answer = this.machine.query(asked);
     } catch (error) {
+      if (error instanceof PluginMismatch) throw error;
       return `threw ${(error as Error).message}`;
     }
     return toHex(results.encode(answer));

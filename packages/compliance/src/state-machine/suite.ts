@@ -1,3 +1,4 @@
+import { type AnyCheckedMachine, type AnyStateMachine, CheckedMachine, synchronous } from '@smalti/core';
 import { abilityCase, missingOf } from '../suite/abilities.ts';
 import { ComplianceError } from '../suite/expect.ts';
 import type { SuiteCase } from '../suite/suite-case.ts';
@@ -7,7 +8,14 @@ import { plainCases } from './plain-cases.ts';
 import { snapshotCases } from './snapshot-cases.ts';
 import { versionCases } from './version-cases.ts';
 
-const ABILITIES: readonly StateMachineAbility[] = ['rejects', 'batches', 'time', 'snapshot', 'versions'];
+const ABILITIES: readonly StateMachineAbility[] = [
+  'rejects',
+  'batches',
+  'group-commit',
+  'time',
+  'snapshot',
+  'versions',
+];
 
 /** Controls how thorough the suite is. */
 export interface StateMachineSuiteOptions {
@@ -45,16 +53,41 @@ export function stateMachineSuite<Command, Query, Result>(
       missing: missingOf(each.requires ?? [], factory.abilities),
       run: async () => {
         const last = each.seeded ? firstSeed + seeds - 1 : firstSeed;
-        for (let seed = firstSeed; seed <= last; seed++) runCase(factory, each, seed);
+        for (let seed = firstSeed; seed <= last; seed++) await runCase(factory, each, seed);
       },
     })),
   ];
 }
 
-function runCase(factory: AnyMachineFactory, { id, run }: MachineCase, seed: number): void {
+/** Runs a case on machines that are called as the runtime calls them, and closes them. */
+async function runCase(factory: AnyMachineFactory, { id, run }: MachineCase, seed: number): Promise<void> {
+  const machines: AnyCheckedMachine[] = [];
+  const errors: unknown[] = [];
+  const record = (error: unknown): void => void errors.push(error);
+  const check = (created: AnyStateMachine): AnyCheckedMachine => {
+    const machine = CheckedMachine.of(synchronous(created, 'create of the factory'));
+    machines.push(machine);
+    machine.listener = { failed: record, releaseFailed: record };
+    machine.checkMethods();
+    return machine;
+  };
+  const { abilities, older } = factory;
+  const checking: AnyMachineFactory = {
+    abilities,
+    create: () => check(factory.create()),
+    command: (random) => factory.command(random),
+    query: (random) => factory.query(random),
+    ...(older && {
+      older: { create: () => check(older.create()), command: (random) => older.command(random) },
+    }),
+  };
   try {
-    run(factory, seed);
+    run(checking, seed);
   } catch (error) {
-    throw new ComplianceError(`state-machine/${id}, seed ${seed}: ${String(error)}`, { cause: error });
+    record(error);
   }
+  for (const machine of machines) await machine.close()?.catch(record);
+  const [cause] = errors;
+  if (errors.length > 0)
+    throw new ComplianceError(`state-machine/${id}, seed ${seed}: ${String(cause)}`, { cause });
 }
