@@ -15,6 +15,7 @@ import type {
 import { makeDirectory } from './data-directory.ts';
 import { DIVERGED } from './diverged-states.ts';
 import { NODE_LOCK } from './locked-directory.ts';
+import { MACHINE_STATE } from './machine-host.ts';
 import { ASIDE } from './removed-directory.ts';
 import { CHECKPOINTS } from './restored-directory.ts';
 import { StoreCopy } from './store-copy.ts';
@@ -29,7 +30,7 @@ const STORES = {
     builtIn: '@smalti/storage-wal',
     identity: 'smalti wal ',
     file: 'log.db',
-    omitted: new Set([NODE_LOCK, 'lost+found', CHECKPOINTS, 'machine-state', DIVERGED, ASIDE]),
+    omitted: new Set([NODE_LOCK, 'lost+found', CHECKPOINTS, MACHINE_STATE, DIVERGED, ASIDE]),
   },
   checkpointStore: {
     builtIn: '@smalti/storage-chunks',
