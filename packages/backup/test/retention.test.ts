@@ -210,7 +210,16 @@ it.each([
   (minBudgetBytes, expected) => {
     const checkpoints = [5, 20, 30].map((index) => ({ generation: 'g', index, time: START + index }));
     const holdings = {
-      generations: [{ generation: 'g', checkpoints, bytes: 1, cold: new Set(), storedAt: new Map() }],
+      generations: [
+        {
+          generation: 'g',
+          checkpoints,
+          bytes: 1,
+          cold: new Set(),
+          packs: new Map([['pack', 1]]),
+          storedAt: new Map(),
+        },
+      ],
       uploaded: checkpoints[2],
       segments: [10, 20, 30, 40].map((last) => ({ first: last - 9, last, bytes: 100 })),
       sizeOf: () => 1,

@@ -365,12 +365,16 @@ function historyOf(first: Claim, claims: readonly Claim[]): Claim[] {
   }
   const open = openClaims();
   const excluded = claims.filter((each) => lineage.excludes(each));
-  // A leader that could not tell which history it continues records neither. Its later states then fit both, and belong to one at most.
+  // A leader that could not tell which history it continues records only their common past. Its later states then fit both, and belong to one at most.
   const end = Math.max(...members.map(({ tip }) => tip.index));
+  const isAmong = (some: readonly Claim[], name: string): boolean =>
+    some.some(({ names }) => names.has(name));
+  const common = members.flatMap(({ states }) => states).filter(({ name }) => isAmong(excluded, name));
+  const commonEnd = /* mark: common-end */ common.reduce((last, { index }) => Math.max(last, index), 0);
   const isUnrelated = ({ record, states, tip }: Claim): boolean =>
     record !== null &&
     tip.index > end &&
-    !states.some(({ name }) => members.some(({ names }) => names.has(name)));
+    !states.some(({ index, name }) => index > commonEnd && isAmong(members, name));
   const unrelated = excluded.length === 0 ? [] : open.filter(isUnrelated);
   const disputed = lineage.disputedAmong(open, [...excluded, ...conflictingAmong(open), ...unrelated]);
   for (const claim of open) if (!disputed.has(claim) && !lineage.excludes(claim)) lineage.add(claim);

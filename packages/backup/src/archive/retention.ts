@@ -115,7 +115,10 @@ export function expiredObjects(
   timing: Timing,
 ): { readonly generations: readonly Generation[]; readonly segments: readonly Segment[] } {
   const { generations, uploaded, sizeOf, minBudgetBytes } = holdings;
-  const complete = generations.filter(({ checkpoints }) => checkpoints.length > 0);
+  // A manifest can arrive after another writer has deleted its generation's packs. It must not displace a checkpoint that can be restored.
+  const complete = generations.filter(
+    ({ checkpoints, packs }) => checkpoints.length > 0 && /* mark: has-packs */ packs.size > 0,
+  );
   const checkpoints = complete.flatMap((each) => each.checkpoints).sort((a, b) => a.index - b.index);
   const { views, aroundJumps } = clockViews(complete, uploaded, timing);
   const since = (ms: number): number => firstIndexWithin(views, ms, uploaded.index);

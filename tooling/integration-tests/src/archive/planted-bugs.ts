@@ -212,6 +212,20 @@ export const BUGS: readonly Bug[] = [
       symptom: /the last committed entry is not archived/,
     },
   }),
+  ...foundBy(restores, /a history mixes the states of two clusters/, {
+    'common-past-proves-lineage': {
+      what: 'A record that shares only the common past with two histories joins the wrong one',
+      seed: 34245552,
+      marks: { 'common-end': '0' },
+    },
+  }),
+  ...foundBy(restores, /the last checkpoint of a day is lost/, {
+    'late-manifest-kept': {
+      what: 'A manifest without packs is kept as the last checkpoint of its day',
+      seed: 34245592,
+      marks: { 'has-packs': 'true' },
+    },
+  }),
   ...foundBy(restores, /a point of the last day is lost/, {
     'last-day-not-kept': {
       what: 'Retention deletes generations of the last 24 hours',

@@ -18,18 +18,18 @@ describe('concurrent uploads to an archive, with pauses, crashes and late reques
 describe('ten days of backups, with store faults, leader changes, wrong clocks and a second writer', {
   timeout: 300_000,
 }, () => {
-  it.each([...seeds([30], 100), ...(THOROUGH ? [9, 46, 78, 92, 102, 120, 122, 140, 168] : [])])(
-    'offer only true states, and keep what retention promises: seed %i',
-    async (seed) => {
-      const { problems, counts } = await runRestores(seed);
-      expect(problems).toEqual([]);
-      expect(counts.restores).toBeGreaterThan(100);
-      expect(Math.min(counts.deletedSegments, counts.deletedManifests)).toBeGreaterThan(0);
-      // Even seeds have a copy, but an outage can keep one of the two clusters from writing.
-      expect(Math.min(counts.histories, 2)).toBe(Math.max(counts.writers, 1));
-      if (seed === 30) expect(counts.writers).toBe(2);
-    },
-  );
+  it.each([
+    ...seeds([30], 100),
+    ...(THOROUGH ? [9, 46, 78, 92, 102, 120, 122, 140, 168, 34245516, 34245552, 34245592] : []),
+  ])('offer only true states, and keep what retention promises: seed %i', async (seed) => {
+    const { problems, counts } = await runRestores(seed);
+    expect(problems).toEqual([]);
+    expect(counts.restores).toBeGreaterThan(100);
+    expect(Math.min(counts.deletedSegments, counts.deletedManifests)).toBeGreaterThan(0);
+    // Even seeds have a copy, but an outage can keep one of the two clusters from writing.
+    expect(Math.min(counts.histories, 2)).toBe(Math.max(counts.writers, 1));
+    if (seed === 30) expect(counts.writers).toBe(2);
+  });
 
   it.runIf(THOROUGH)('replay exactly', async () => {
     expect(await runRestores(2)).toEqual(await runRestores(2));
