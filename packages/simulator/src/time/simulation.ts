@@ -27,6 +27,8 @@ export interface Scheduled {
 }
 
 const WALL_START = Date.UTC(2030, 0, 1);
+/** Awaiting this promise takes one microtask turn, like `await undefined`, but creates one promise fewer. */
+const RESOLVED = Promise.resolve();
 
 /**
  * A deterministic simulation: an event queue in virtual time, a network and nodes. Nothing waits for real time; `run` jumps from
@@ -153,7 +155,7 @@ export class Simulation {
 
   /** Lets pending microtasks run, without advancing virtual time. */
   async settle(): Promise<void> {
-    for (let i = 0; i < this.#microtaskTurns; i++) await undefined;
+    for (let i = 0; i < this.#microtaskTurns; i++) await RESOLVED;
   }
 
   /** Runs all events up to and including `untilMs`, with microtasks between them, and advances the time to `untilMs`. */
