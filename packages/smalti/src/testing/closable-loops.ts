@@ -1,7 +1,11 @@
 import { type ClosableIterator, onAbort } from '@smalti/core';
+import type { SimProcess } from '@smalti/simulator';
+import type { ProcessContext } from './process-context.ts';
 
 /** The methods that return a promise which stays pending for as long as the process runs. */
 const LOOPS = ['work', 'schedule', 'elect'];
+/** The methods that call a handler, which is code of their process. */
+const WITH_HANDLERS = [...LOOPS, 'run'];
 /** The methods that return an endless iterator, or a promise of one. */
 const STREAMS = [
   'watch',
@@ -14,8 +18,8 @@ const STREAMS = [
   'advances',
   'reverts',
 ];
-/** The methods that return an object with loops or streams. */
-const FACTORIES = ['map', 'cell', 'set', 'vec', 'priorityQueue', 'queue', 'topic'];
+/** The methods that return an object with loops, streams or handlers. */
+const FACTORIES = ['map', 'cell', 'set', 'vec', 'priorityQueue', 'queue', 'topic', 'lock'];
 
 type Method = (...args: unknown[]) => unknown;
 
@@ -24,14 +28,17 @@ type Method = (...args: unknown[]) => unknown;
  * because its timers and calls are gone. Other pending calls are left alone: rejecting one that a test has abandoned would fail that test.
  */
 export class ClosableLoops {
+  /** If set, handlers run as code of their process. That adds frames to the stack traces which failed jobs store. */
+  context: ProcessContext | null = null;
   readonly #pending = new Set<() => void>();
   #isClosed = false;
 
-  /** Makes the loops and streams that are started through a node's or a client's API end at {@link close}. */
-  track<Api extends object>(api: Api): Api {
-    mapResults(api, FACTORIES, (made) => this.#trackMethods(made as object));
+  /** Makes the loops and streams that are started through a process's API end at {@link close}, and its handlers run as that process. */
+  track<Api extends object>(api: Api, process: SimProcess): Api {
+    mapResults(api, FACTORIES, (made) => this.#trackMethods(made as object, process));
     const { group } = api as { readonly group?: { readonly when: object } };
-    for (const owner of group === undefined ? [api] : [api, group, group.when]) this.#trackMethods(owner);
+    for (const owner of group === undefined ? [api] : [api, group, group.when])
+      this.#trackMethods(owner, process);
     return api;
   }
 
@@ -41,7 +48,13 @@ export class ClosableLoops {
     this.#pending.clear();
   }
 
-  #trackMethods(owner: object): object {
+  #trackMethods(owner: object, process: SimProcess): object {
+    const { context } = this;
+    const bound = (arg: unknown): unknown =>
+      typeof arg === 'function' && context !== null
+        ? (...args: unknown[]) => context.run(process, () => arg(...args))
+        : arg;
+    wrapMethods(owner, WITH_HANDLERS, (method, args) => method(...args.map(bound)));
     mapResults(owner, LOOPS, (loop) => Object.assign(this.#untilClosed(loop), storedOf(loop)));
     mapResults(owner, STREAMS, (stream) =>
       stream instanceof Promise ? stream.then((each) => this.#trackStream(each)) : this.#trackStream(stream),
@@ -70,12 +83,21 @@ export class ClosableLoops {
   }
 }
 
-/** Passes the results of those of the named methods that `owner` has through `map`. The object keeps its identity and private fields. */
+/** Passes the results of those of the named methods that `owner` has through `map`. */
 function mapResults(owner: object, names: readonly string[], map: (result: unknown) => unknown): void {
+  wrapMethods(owner, names, (method, args) => map(method(...args)));
+}
+
+/** Makes the calls of those of the named methods that `owner` has go through `around`. The object keeps its identity and private fields. */
+function wrapMethods(
+  owner: object,
+  names: readonly string[],
+  around: (method: Method, args: unknown[]) => unknown,
+): void {
   for (const name of names) {
     const method: Method | undefined = Reflect.get(owner, name);
     if (typeof method !== 'function') continue;
-    const value: Method = (...args) => map(method.apply(owner, args));
+    const value: Method = (...args) => around(method.bind(owner), args);
     Object.defineProperty(owner, name, { value, writable: true, configurable: true });
   }
 }

@@ -1,16 +1,19 @@
 import { SmaltiError } from '@smalti/core';
+import type { SimProcess } from '@smalti/simulator';
 import type { VirtualTime } from './virtual-time.ts';
 
-/** Makes the reads and writes of one simulated process move the virtual clock while they wait. */
+/** Makes the reads and writes of one simulated process move the virtual clock while they wait, and holds them back while it is paused. */
 export class DrivenCalls {
   hasEnded = false;
   readonly #time: VirtualTime;
+  readonly #process: SimProcess;
   readonly #stoppedText: string;
   readonly #pending = new Set<() => void>();
 
   /** @param stoppedText the message of the error for a call after the process has ended. */
-  constructor(time: VirtualTime, stoppedText: string) {
+  constructor(time: VirtualTime, process: SimProcess, stoppedText: string) {
     this.#time = time;
+    this.#process = process;
     this.#stoppedText = stoppedText;
   }
 
@@ -18,19 +21,29 @@ export class DrivenCalls {
     return (...args) => {
       if (this.hasEnded)
         return Promise.reject(new SmaltiError('STOPPED', this.#stoppedText, { outcome: 'not-applied' }));
-      const result = call(...args);
-      const abandoned = new Promise<void>((abandon) => {
-        const forget = () => this.#pending.delete(abandon);
-        this.#pending.add(abandon);
-        result.then(forget, forget);
-      });
-      return this.#time.driveCall(result, abandoned);
+      const result = this.#time.whenResumed(this.#process, () => call(...args));
+      return this.#time.driveCall(result, this.#abandoned(result), this.#process);
     };
+  }
+
+  /** Runs the `close` of the process, and moves the clock until it has ended, even if the clock is already moving. */
+  close(close: () => Promise<void>): Promise<void> {
+    const result = this.#time.whenResumed(this.#process, close);
+    return this.#time.drive(result, this.#abandoned(result), this.#process);
   }
 
   /** Records that the process has died. Its pending calls stop moving the clock. */
   end(): void {
     this.hasEnded = true;
     for (const abandon of this.#pending) abandon();
+  }
+
+  /** Resolves if the process dies before `result` has settled. */
+  #abandoned(result: Promise<unknown>): Promise<void> {
+    return new Promise((abandon) => {
+      const forget = () => this.#pending.delete(abandon);
+      this.#pending.add(abandon);
+      result.then(forget, forget);
+    });
   }
 }

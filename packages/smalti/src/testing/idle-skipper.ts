@@ -82,13 +82,14 @@ export class IdleSkipper {
     this.#time.skip(ms);
   }
 
-  /** Returns the leader if all running nodes follow it, and all running hosts reach each other. */
+  /** Returns the leader if all running nodes follow it, all running hosts reach each other, and none is paused. */
   #healthyLeader(): AnyMember | null {
     const { nodes: hosts, network } = this.#time.simulation;
     const running = hosts.filter((host) => host.running).map(({ name }) => name);
     const members = this.#nodes.flatMap(({ process }) => process?.member ?? []);
     const leader = members.find(({ group }) => group.status().role === 'leader');
     const isHealthy =
+      !hosts.some(({ process }) => this.#time.isPaused(process)) &&
       members.every(({ online, group }) => online && group.status().leader === leader?.node.id) &&
       running.every((from) => running.every((to) => !network.isCut(from, to)));
     if (isHealthy && leader !== undefined) return leader;

@@ -12,7 +12,7 @@ interface TestClientOptions extends TestNodeOptions {
   /** The signature and the codecs of a hand-written machine. */
   readonly codecs?: AnyStateMachine | undefined;
   readonly password?: string;
-  readonly ticket?: () => Promise<string>;
+  readonly ticket?: string | (() => string | Promise<string>) | undefined;
   /** Returns the node that a dial reaches, as a load balancer does. Default: the node that is dialled. */
   readonly route?: (dialled: string) => string;
   /** Returns the client's clock, given that of its host. */
@@ -23,6 +23,8 @@ interface TestClientOptions extends TestNodeOptions {
 export class TestClient {
   readonly id: string;
   readonly host: SimNode;
+  /** Null until a node has accepted the client, and after a crash. */
+  process: { readonly api: MemberApi; readonly connection: Connection } | null = null;
   readonly #hosts: TestHosts;
   #calls: DrivenCalls | null = null;
 
@@ -40,7 +42,9 @@ export class TestClient {
     const { time, sockets } = this.#hosts;
     this.crash();
     this.host.restart();
-    const calls = new DrivenCalls(time, `the client ${this.id} has stopped: call cluster.connect() again`);
+    const { process } = this.host;
+    const text = `the client ${this.id} has stopped: call cluster.connect() again`;
+    const calls = new DrivenCalls(time, process, text);
     this.#calls = calls;
     const custom = !machine || isMachineDefinition(machine) ? machine : codecs;
     const ports = time.portsOf(this.host);
@@ -62,14 +66,16 @@ export class TestClient {
         : new MachineClient(connection, custom);
     const close: MemberApi['close'] = api.close.bind(api);
     api.close = async (...args: Parameters<typeof close>) => {
-      if (!calls.hasEnded) await time.drive(close(...args));
+      if (!calls.hasEnded) await calls.close(() => close(...args));
     };
-    return this.#hosts.loops.track(api);
+    if (process.alive) this.process = { api, connection };
+    return this.#hosts.loops.track(api, process);
   }
 
   /** Kills the process. Its timers never fire, and its pending calls never settle. */
   crash(): void {
     this.#calls?.end();
+    this.process = null;
     this.host.kill();
   }
 }

@@ -2,14 +2,14 @@ import { inspect } from 'node:util';
 import type { DefinedClient, MachineClient, SmaltiClient } from '@smalti/client';
 import { checkOptions, SmaltiError } from '@smalti/core';
 import type { MachineDefinition } from '@smalti/machine';
-import type { HandWrittenMachine, MemberOptions } from '@smalti/node';
+import type { HandWrittenMachine, MemberOptions, Plugins } from '@smalti/node';
 import type { DefinedMember, MachineMember } from '../machine-member.ts';
 import type { Smalti } from '../smalti.ts';
 import { CLUSTER_INTERNALS } from './cluster-internals.ts';
 import { IdleSkipper } from './idle-skipper.ts';
 import { TestClient } from './test-client.ts';
 import { TestHosts } from './test-hosts.ts';
-import { TestNode, type TestNodeOptions } from './test-node.ts';
+import { TEST_PASSWORD, TestNode, type TestNodeOptions } from './test-node.ts';
 import type { VirtualTime } from './virtual-time.ts';
 
 /** The options of {@link testCluster}. */
@@ -23,14 +23,22 @@ export interface TestClusterOptions
   readonly now?: number | Date;
   /** Whether the clock skips the time in which the cluster is idle. Expiries, jobs and timeouts keep their times. Default true. */
   readonly skipIdleTime?: boolean;
+  /**
+   * The plugins of every node. They must not wait for real I/O or timers. All nodes share an instance, so give a strategy that has state
+   * as a function. A discovery plugin returns the names of the nodes as their addresses, and with it an even number of nodes
+   * includes a learner.
+   */
+  readonly plugins?: Omit<Plugins, 'logStore' | 'checkpointStore' | 'transport'>;
 }
 
 /** The options of {@link TestCluster.connect}. */
 export interface TestClientOptions {
-  /** The client's name for `crash`, `cut` and `partition`. Default: `c1`, `c2` and so on, in the order of the calls. */
+  /** The client's name for `crash`, `pause`, `cut` and `partition`. Default: `c1`, `c2` and so on, in the order of the calls. */
   readonly id?: string;
   /** The nodes whose addresses the client knows. Default: all. */
   readonly nodes?: readonly string[];
+  /** A ticket for `plugins.ticketValidator`, or a function that returns one. Default: none, and the client may do everything. */
+  readonly ticket?: string | (() => string | Promise<string>);
 }
 
 /** The type of the client for a cluster whose nodes have the type `Node`. */
@@ -51,7 +59,20 @@ const OPTIONS = {
   checkpoints: true,
   machine: true,
   logger: true,
+  plugins: true,
 } as const;
+const STORE_REASON =
+  'a store works on real files, and virtual time does not wait for them. Test it with @smalti/compliance, or with openSmalti';
+/** The reason why a test cluster refuses each kind of plugin that its `plugins` option omits. */
+const REFUSED_PLUGINS: Record<
+  Exclude<keyof Plugins, keyof Required<TestClusterOptions>['plugins']>,
+  string
+> = {
+  logStore: STORE_REASON,
+  checkpointStore: STORE_REASON,
+  transport:
+    'its nodes use the simulated network, on which partitions and pauses act. Test a transport with @smalti/compliance, or with openSmalti',
+};
 const MAX_NODES = 9;
 /** The default limit of a wait, in virtual milliseconds. */
 const WAIT_MS = 600_000;
@@ -87,6 +108,7 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
   readonly #time: VirtualTime;
   readonly #nodes: readonly TestNode[];
   readonly #clients: TestClient[] = [];
+  readonly #workerIds = new Set<string>();
   readonly #hosts: TestHosts;
   readonly #options: TestNodeOptions;
 
@@ -102,6 +124,7 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
     if (typeof now === 'string' || !(Number(now) >= 0))
       throw invalid('now', now, 'a Date, or milliseconds since 1970');
     if (typeof skipIdleTime !== 'boolean') throw invalid('skipIdleTime', skipIdleTime, 'true or false');
+    refusePlugins(options.plugins);
     const hosts = new TestHosts(seed, Number(now));
     const ids = Array.from({ length: nodes }, (_, index) => `n${index + 1}`);
     this.ids = ids;
@@ -109,7 +132,13 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
     this.#options = options;
     this.#time = hosts.time;
     this.#nodes = ids.map((id) => new TestNode(id, hosts, { peers: ids, options }));
-    CLUSTER_INTERNALS.set(this, { time: hosts.time, nodes: this.#nodes });
+    CLUSTER_INTERNALS.set(this, {
+      time: hosts.time,
+      nodes: this.#nodes,
+      clients: this.#clients,
+      workerIds: this.#workerIds,
+    });
+    hosts.loops.context = hosts.time.context;
     if (skipIdleTime) hosts.time.skipper = new IdleSkipper(hosts.time, this.#nodes);
   }
 
@@ -157,28 +186,38 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
    * @throws SmaltiError `BAD_OPTION`, or `OFFLINE` if no node accepts the client.
    */
   async connect(options: TestClientOptions = {}): Promise<ClientOf<Node>> {
-    checkOptions('connect', options, { id: true, nodes: true });
-    let number = this.#clients.length + 1;
+    checkOptions('connect', options, { id: true, nodes: true, ticket: true });
+    let number = this.#clients.filter(({ id }) => !this.#workerIds.has(id)).length + 1;
     while (this.#clients.some((client) => client.id === `c${number}`)) number += 1;
-    const { id = `c${number}`, nodes = this.ids } = options;
+    const { id = `c${number}`, nodes = this.ids, ticket } = options;
     if (typeof id !== 'string' || id === '' || id === 'network' || this.ids.includes(id))
       throw invalid('id', id, "a name such as 'worker', other than 'network' and the names of the nodes");
     if (!Array.isArray(nodes) || nodes.length === 0) throw invalid('nodes', nodes, "a list such as ['n1']");
     for (const node of nodes) this.#find(node);
+    if (ticket !== undefined && typeof ticket !== 'string' && typeof ticket !== 'function')
+      throw invalid('ticket', ticket, 'a string, or a function that returns one');
     const known = this.#clients.find((client) => client.id === id);
     const client = known ?? new TestClient(id, this.#hosts);
     if (known === undefined) this.#clients.push(client);
     const codecs = this.#nodes[0]?.machine.current?.inner;
-    return (await this.run(client.start(nodes, { ...this.#options, codecs }))) as ClientOf<Node>;
+    const needsPassword = ticket === undefined && this.#options.plugins?.ticketValidator !== undefined;
+    const credentials = needsPassword ? { password: TEST_PASSWORD } : { ticket };
+    const started = client.start(nodes, { ...this.#options, ...credentials, codecs });
+    return (await this.run(started)) as ClientOf<Node>;
   }
 
-  /** Moves the clock until a majority follows a leader that it can reach, and returns the leader's name. @throws SmaltiError `TIMEOUT`. */
+  /**
+   * Moves the clock until a majority follows a leader that it can reach, and returns the leader's name. Paused nodes do not count.
+   *
+   * @throws SmaltiError `TIMEOUT`.
+   */
   async leader(): Promise<string> {
     const { network } = this.#time.simulation;
+    const awake = () => this.#nodes.filter(({ host }) => !host.process.paused);
     const find = () =>
-      this.#nodes.find(({ id, process }) => {
+      awake().find(({ id, process }) => {
         if (process?.member.group.status().role !== 'leader') return false;
-        const followers = this.#nodes.filter(
+        const followers = awake().filter(
           (other) =>
             other.process?.member.online &&
             other.process.member.group.status().leader === id &&
@@ -197,15 +236,19 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
   /** Moves the clock by `ms` milliseconds, and runs everything that becomes due: expiry, renewals, elections and jobs. */
   async advance(ms: number): Promise<void> {
     if (!Number.isFinite(ms) || ms < 0) throw invalid('ms', ms, 'a number of milliseconds, 0 or more');
-    await this.#time.drive(this.sleep(ms));
+    await this.#time.drive(new Promise<void>((resolve) => this.#time.setTimer(ms, resolve)));
   }
 
   /**
    * Resolves once the clock has moved by `ms` milliseconds. This method does not move the clock itself. Use it to simulate work that
    * takes time, such as a job.
+   *
+   * In a handler of `work`, `schedule`, `elect` or a lock's `run`, and in a worker of `explore`, it does not resolve while that process
+   * is paused.
    */
   sleep(ms: number): Promise<void> {
-    return new Promise((resolve) => this.#time.setTimer(ms, resolve));
+    const process = this.#time.context.current;
+    return new Promise((resolve) => this.#time.setTimer(ms, () => this.#time.deliver(process, resolve)));
   }
 
   /**
@@ -233,7 +276,27 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
     this.#time.wake();
   }
 
-  /** Starts a node again with its data, killing it first if it runs. Returns the new instance, which may still be catching up. */
+  /**
+   * Freezes a node or a client as SIGSTOP or a long garbage collection would, for `ms` virtual milliseconds or until {@link resume}. Its
+   * connections stay open, while its timers, messages and calls wait, as does {@link sleep} in its handlers. It does not notice that
+   * its leases run out. This method does not move the clock, and neither do the waiting calls of a process that is paused without `ms`.
+   *
+   * @throws SmaltiError `BAD_OPTION`, or `STOPPED` if the process is down.
+   */
+  pause(id: string, ms?: number): void {
+    const { process } = this.#findHost(id).host;
+    if (ms !== undefined && !(Number.isFinite(ms) && ms >= 0))
+      throw invalid('ms', ms, 'a number of milliseconds, 0 or more');
+    if (!process.alive) throw new SmaltiError('STOPPED', `${id} is down: start it before you pause it`);
+    this.#time.pause(process, ms);
+  }
+
+  /** Ends the pause of a node or a client, if it has one. The process then handles its overdue timers and messages in their order. */
+  resume(id: string): void {
+    this.#time.resume(this.#findHost(id).host.process);
+  }
+
+  /** Starts a node again with its data, killing it first if it runs or is paused. Returns the new instance, which may still be catching up. */
   async restart(id: string): Promise<Node> {
     const node = this.#find(id);
     this.crash(id);
@@ -269,6 +332,7 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
   async close(): Promise<void> {
     for (const host of [...this.#clients, ...this.#nodes]) host.crash();
     this.#hosts.loops.close();
+    this.#time.context.release();
     for (const node of this.#nodes) await node.machine.dispose();
   }
 
@@ -293,6 +357,12 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
       await this.advance(POLL_MS);
     }
   }
+}
+
+function refusePlugins(plugins: Plugins | undefined): void {
+  for (const [kind, reason] of Object.entries(REFUSED_PLUGINS))
+    if (Reflect.get(Object(plugins), kind) !== undefined)
+      throw new SmaltiError('BAD_OPTION', `a test cluster cannot use plugins.${kind}: ${reason}`);
 }
 
 function timedOut(ms: number, what: string): SmaltiError {

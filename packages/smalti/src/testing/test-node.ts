@@ -17,8 +17,14 @@ import { TestEndpoint } from './test-endpoint.ts';
 import type { TestHosts } from './test-hosts.ts';
 import { TestMachine } from './test-machine.ts';
 
+/** A node that accepts tickets needs a password. The clients without a ticket send this one. */
+export const TEST_PASSWORD = 'password of a test cluster';
+
 /** The options of `openSmalti` that apply to the nodes of a test cluster. */
-export type TestNodeOptions = Pick<MemberOptions, 'timing' | 'limits' | 'checkpoints' | 'machine' | 'logger'>;
+export type TestNodeOptions = Pick<
+  MemberOptions,
+  'timing' | 'limits' | 'checkpoints' | 'machine' | 'logger' | 'plugins'
+>;
 
 /** The configuration of one node. */
 export interface TestNodeConfig {
@@ -107,7 +113,10 @@ export class TestNode {
     })) as Member<AnyStateMachine>;
     // The endpoint has no address that a program could dial.
     member.node = { ...member.node, http: '' };
-    this.process = this.#driven(member, this.#hosts.loops.track(apiOf(member, options, logger)));
+    this.process = this.#driven(
+      member,
+      this.#hosts.loops.track(apiOf(member, options, logger), this.host.process),
+    );
   }
 
   /** Opens the stores, with the data that the last process has made durable. */
@@ -142,7 +151,11 @@ export class TestNode {
 
   #settings(): MemberSettings {
     const { peers, options } = this.config;
-    const settings = memberSettings(options);
+    const discovers = options.plugins?.discovery !== undefined;
+    // Discovery is valid only with a port and a data directory. The settings below replace both.
+    const settings = memberSettings(
+      discovers ? { ...options, id: this.id, listen: 'test:1', data: '.' } : options,
+    );
     return {
       ...settings,
       id: this.id,
@@ -150,6 +163,14 @@ export class TestNode {
       http: `${this.id}:0`,
       peers: Object.fromEntries(peers.map((id) => [id, id])),
       bootstrap: peers.length === 1,
+      ...(discovers && {
+        data: '',
+        peers: {},
+        bootstrap: false,
+        autoInit: true,
+        voters: oddAtMost(peers.length),
+      }),
+      ...(options.plugins?.ticketValidator && { passwords: [TEST_PASSWORD] }),
       // Disable the commit delay, because followers must learn of a commit even while the virtual clock is stopped.
       timing: { ...settings.timing, commitDelayMs: 0 },
       ...this.config.settings,
@@ -160,7 +181,7 @@ export class TestNode {
   #driven(member: Member<AnyStateMachine>, api: MemberApi): Process {
     const { time } = this.#hosts;
     const text = `this instance of ${this.id} has stopped: use the one that cluster.restart('${this.id}') returns`;
-    const driven = new DrivenCalls(time, text);
+    const driven = new DrivenCalls(time, this.host.process, text);
     const { calls } = member as Member;
     calls.execute = driven.driven(calls.execute.bind(calls));
     calls.query = driven.driven(calls.query.bind(calls));
@@ -168,9 +189,13 @@ export class TestNode {
     const close = api.close.bind(api);
     api.close = async (...args) => {
       if (driven.hasEnded) return;
-      await time.drive(close(...args));
+      await driven.close(() => close(...args));
       if (!driven.hasEnded) this.crash();
     };
     return { member, api, calls: driven };
   }
+}
+
+function oddAtMost(count: number): number {
+  return count % 2 === 1 ? count : count - 1;
 }

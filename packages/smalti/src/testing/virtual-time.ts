@@ -1,7 +1,8 @@
 import { preloadCron } from '@smalti/collections/cron';
 import type { Clock, Timer } from '@smalti/core';
 import type { NodeParts } from '@smalti/node';
-import { type SimNode, Simulation } from '@smalti/simulator';
+import { type SimNode, type SimProcess, Simulation } from '@smalti/simulator';
+import { ProcessContext } from './process-context.ts';
 
 /** How many microtask turns a promise chain gets between two events. */
 const MICROTASK_TURNS = 64;
@@ -21,6 +22,14 @@ interface ContinuousTimer {
   event: Timer;
 }
 
+/** The pause of one process. */
+interface Pause {
+  readonly ended: Promise<void>;
+  readonly end: () => void;
+  /** The timer that ends the pause. Null if only `resume` does. */
+  timer: Timer | null;
+}
+
 /**
  * Runs a simulation in the background. Events that are due run by themselves, as real I/O would. The clock moves only while a promise that
  * was passed to {@link drive} is pending.
@@ -32,6 +41,7 @@ interface ContinuousTimer {
  */
 export class VirtualTime {
   readonly simulation: Simulation;
+  readonly context = new ProcessContext();
   /** Runs when no event is due, before the clock moves. If `step` returns true, the clock waits for the events that it has caused. */
   skipper: { step(): boolean } | null = null;
   /** How many timers of the continuous clock have fired. */
@@ -41,8 +51,11 @@ export class VirtualTime {
   readonly #timers = new Set<ContinuousTimer>();
   readonly #test: TimerOwner = { alive: true, post: (...event) => this.simulation.schedule(...event) };
   #skippedMs = 0;
-  /** The number of pending promises that keep the clock moving. */
-  #driven = 0;
+  /** The pending promises that keep the clock moving, each with the process that has to settle it. */
+  readonly #drivers = new Set<{ readonly process: SimProcess | undefined }>();
+  readonly #pauses = new WeakMap<SimProcess, Pause>();
+  /** The processes that resume once no event is due. Until then, a message in flight could overtake those that the pause holds back. */
+  readonly #resuming = new Set<SimProcess>();
   /** True from the moment that the clock starts to move until it stops again. */
   #isMoving = false;
   #isRunning = false;
@@ -105,6 +118,39 @@ export class VirtualTime {
     }
   }
 
+  /** Pauses a process like SIGSTOP, for `ms` or until {@link resume}. This replaces the duration of a current pause. */
+  pause(process: SimProcess, ms?: number): void {
+    const pause = this.#pauses.get(process) ?? newPause();
+    this.#pauses.set(process, pause);
+    this.#resuming.delete(process);
+    pause.timer?.cancel();
+    pause.timer = ms === undefined ? null : this.setTimer(ms, () => this.resume(process));
+    process.pause();
+  }
+
+  /** Ends the pause of a process, if it has one, before the clock moves again. */
+  resume(process: SimProcess): void {
+    if (!this.isPaused(process)) return;
+    this.#resuming.add(process);
+    this.wake();
+  }
+
+  isPaused(process: SimProcess): boolean {
+    return process.alive && this.#pauses.has(process);
+  }
+
+  /** Calls `work` at once, or when the process has resumed if it is paused. The work of a process that dies in its pause is dropped. */
+  whenResumed<T>(process: SimProcess, work: () => Promise<T>): Promise<T> {
+    const pause = process.alive ? this.#pauses.get(process) : undefined;
+    return pause === undefined ? work() : pause.ended.then(() => this.whenResumed(process, work));
+  }
+
+  /** Runs the handler of a timer at once. If the process is paused, the timer joins the events that the pause holds back. */
+  deliver(process: SimProcess | undefined, handler: () => void): void {
+    if (process !== undefined && this.isPaused(process)) process.run('timer', handler);
+    else handler();
+  }
+
   /** Returns the ports of the node's current process. They start the simulation when they schedule an event. */
   portsOf({ process, ports: { clock, scheduler, random } }: SimNode): NonNullable<NodeParts['ports']> {
     const woken = <T>(scheduled: T): T => {
@@ -135,30 +181,33 @@ export class VirtualTime {
   /**
    * Moves the clock until `work` settles or `abandoned` resolves. Passes on the result or error of `work`, once all events due at that
    * time have run.
+   *
+   * @param process the process that does the work. The work does not move the clock during a pause that only `resume` ends.
    */
-  async drive<T>(work: Promise<T>, abandoned?: Promise<unknown>): Promise<T> {
-    this.#driven += 1;
+  async drive<T>(work: Promise<T>, abandoned?: Promise<unknown>, process?: SimProcess): Promise<T> {
+    const driver = { process };
+    this.#drivers.add(driver);
     this.wake();
     await (abandoned === undefined ? work : Promise.race([work, abandoned])).catch(() => {});
-    this.#driven -= 1;
+    this.#drivers.delete(driver);
     await new Promise<void>((resolve) => {
       this.#awaitingRest.push(resolve);
       this.wake();
     });
-    return await work;
+    return await (process === undefined ? work : this.whenResumed(process, () => work));
   }
 
   /**
    * Moves the clock until a read or a write settles, unless the call starts while the clock is already moving. Such a call comes from a
    * timer, like the renewal of a lock. If it moved the clock too, an isolated node's retries would keep the clock moving forever.
    */
-  driveCall<T>(call: Promise<T>, abandoned: Promise<unknown>): Promise<T> {
+  driveCall<T>(call: Promise<T>, abandoned: Promise<unknown>, process: SimProcess): Promise<T> {
     const end = (): void => {
       this.pendingCalls -= 1;
     };
     this.pendingCalls += 1;
     Promise.race([call, abandoned]).then(end, end);
-    return this.#isMoving ? call : this.drive(call, abandoned);
+    return this.#isMoving ? call : this.drive(call, abandoned, process);
   }
 
   /** Runs work that uses real I/O, after any earlier such work. No event runs meanwhile, so a seed still replays exactly. */
@@ -176,7 +225,14 @@ export class VirtualTime {
   wake(): void {
     if (this.#isRunning) return;
     this.#isRunning = true;
-    void this.#run();
+    // The events of all processes run in this loop, whichever process has woken it.
+    void this.context.exit(() => this.#run());
+  }
+
+  get #isDriven(): boolean {
+    for (const { process } of this.#drivers)
+      if (process === undefined || this.#pauses.get(process)?.timer !== null) return true;
+    return false;
   }
 
   async #run(): Promise<void> {
@@ -186,14 +242,35 @@ export class VirtualTime {
         await simulation.settle();
         if (this.#held !== null) await this.#held;
         else if (simulation.nextAt <= simulation.now) simulation.step();
+        else if (this.#resuming.size > 0) this.#endPauses();
         else if (this.#awaitingRest.length > 0) {
-          if (this.#driven === 0) this.#isMoving = false;
+          if (!this.#isDriven) this.#isMoving = false;
           for (const resolve of this.#awaitingRest.splice(0)) resolve();
-        } else if (this.#driven > 0 && (this.skipper?.step() || simulation.step())) this.#isMoving = true;
+        } else if (this.#isDriven && (this.skipper?.step() || simulation.step())) this.#isMoving = true;
         else return;
       }
     } finally {
       this.#isRunning = false;
+      this.#isMoving = false;
     }
   }
+
+  #endPauses(): void {
+    for (const process of this.#resuming) {
+      const pause = this.#pauses.get(process);
+      this.#pauses.delete(process);
+      pause?.timer?.cancel();
+      if (process.alive) pause?.end();
+      process.resume();
+    }
+    this.#resuming.clear();
+  }
+}
+
+function newPause(): Pause {
+  let end = (): void => {};
+  const ended = new Promise<void>((resolve) => {
+    end = resolve;
+  });
+  return { ended, end, timer: null };
 }
