@@ -1049,6 +1049,9 @@ importers:
       '@smalti/core':
         specifier: workspace:^
         version: link:../core
+      '@smalti/keyspace':
+        specifier: workspace:^
+        version: link:../keyspace
       '@smalti/machine':
         specifier: workspace:^
         version: link:../machine

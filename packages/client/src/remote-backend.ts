@@ -101,7 +101,7 @@ function encode(value: unknown): Uint8Array {
   }
 }
 
-function placedOf({ results, index, term }: Answer): Placed {
+export function placedOf({ results, index, term }: Answer): Placed {
   return { result: kvResults.decode(results[0] ?? NOTHING), at: { index, term } as Placed['at'] };
 }
 

@@ -2,10 +2,11 @@ import { THOROUGH } from '@smalti/config/thorough';
 import { expect, it } from 'vitest';
 import { defineMachine, mapOf } from '../src/index.ts';
 import { type Exploration, ExploreError, explore } from '../src/testing.ts';
+import * as programs from './explore-programs.ts';
 
 const ORDERS = ['a', 'b', 'c', 'd'];
 
-/** Returns a scenario whose worker charges each order. The handler takes no time, so only a crash at a write can make it run twice. */
+/** Returns a scenario whose worker charges each order. The handler takes no time, so only a fault at a write can make it run twice. */
 const payments = (isIdempotent: boolean) =>
   async function scenario({ cluster, onEachNode, injectFaults }: Exploration) {
     const charges: string[] = [];
@@ -32,7 +33,9 @@ it('finds a payment that is made twice, and its seed replays exactly', async () 
   expect(found).toBeInstanceOf(ExploreError);
   expect(found.cause).toMatchObject({ name: 'AssertionError' });
   expect(found.message).toContain(`{ seeds: [${found.seed}] }`);
-  expect(found.message).toMatch(/ s {2}n\d crashes just before a write\n[\s\S]*n\d restarts\n/);
+  expect(found.message).toMatch(
+    / s {2}n\d (crashes just before a write|is paused while it holds a job of payments)\n/,
+  );
   const replayed = await failureOf(explore({ seeds: [found.seed] }, payments(false)));
   expect(replayed.message).toBe(found.message);
 });
@@ -77,6 +80,67 @@ it('injects each kind of fault, stops the work of a crashed node, and restarts i
     expect(lines).toContainEqual(expect.stringMatching(kind));
 });
 
+it('finds a worker on clients that is not idempotent, and passes its correction with that seed', async () => {
+  const style = { on: 'clients', jobs: 2, workMs: 200 } as const;
+  const { seed, message } = await failureOf(explore({ seeds: 20 }, programs.payments(style, false)));
+  expect(message).toContain('an order was charged twice');
+  await explore({ seeds: [seed] }, programs.payments(style, true));
+});
+
+it.each([
+  { on: 'clients', by: 'run', checksSignal: true },
+  { on: 'nodes', by: 'acquire', sleep: 'cluster' },
+  { on: 'connect', by: 'acquire' },
+] as const)('finds a write that ignores the fencing token, and shows the grants: %j', async (given) => {
+  const style = { ...given, ttlMs: 2_000, rounds: 2, faultsMs: 1_000 };
+  const { seed, message } = await failureOf(explore({ seeds: 20 }, programs.writers(style, false)));
+  expect(message).toMatch(
+    /(\w\d) gets lock report, with the token \d+\n.*\1 is paused while it holds lock report\n[\s\S]*gets lock report[\s\S]*\1 resumes/,
+  );
+  await explore({ seeds: [seed] }, programs.writers(style, true));
+});
+
+it('crashes, restarts, pauses and cuts off the clients of workers, and leaves other clients alone', async () => {
+  const { timeline, cause } = await failureOf(
+    explore({ seeds: 1, nodes: 1, clients: 2 }, async ({ cluster, onEachClient, injectFaults }) => {
+      let ticks: string[] = [];
+      onEachClient(async (_, { id, sleep }) => {
+        for (; ; await sleep(10_000)) ticks.push(id);
+      });
+      const client = await cluster.connect();
+      cluster.cut('c1', 'w1');
+      await injectFaults(400_000);
+      await client.cell('alive').set(true);
+      ticks = [];
+      await cluster.advance(10_000);
+      throw ticks.sort();
+    }),
+  );
+  expect(cause).toEqual(['w1', 'w2']);
+  for (const kind of [/w\d crashes/, /w\d restarts/, /w\d is paused/, /w\d resumes/, /cuts off w\d/])
+    expect(timeline).toContainEqual(expect.stringMatching(kind));
+  expect(timeline.filter((line) => /c1(?! logs)/.test(line))).toEqual([]);
+});
+
+it('keeps its faults from moving a healthy job to the dead-letter queue', async () => {
+  const style = { on: 'clients', jobs: 1, workMs: 40_000, leaseMs: 6_000, faultsMs: 200_000 } as const;
+  await explore({ seeds: 1, nodes: 1 }, programs.payments(style, true));
+});
+
+it('shows the faults in the message, however many notes follow them', async () => {
+  const { timeline, message } = await failureOf(
+    explore({ seeds: 1 }, async ({ injectFaults, note }) => {
+      await injectFaults(1_000);
+      for (let line = 1; line <= 500; line++) note(`note ${line}`);
+      throw new Error('wrong');
+    }),
+  );
+  expect(timeline.length).toBeGreaterThan(500);
+  expect(message).toMatch(
+    /faults are over[\s\S]*note 4\n\(491 more in the error's timeline property\)\n.*note 496\n/,
+  );
+});
+
 it('applies each write of a client once, also with a custom machine', async () => {
   const machine = defineMachine({
     name: 'example.com/votes',
@@ -113,5 +177,9 @@ it('rejects bad options, and a scenario without faults', async () => {
   await expect(explore({ seeds: 1, seed: 1 } as never, () => {})).rejects.toMatchObject({
     code: 'BAD_OPTION',
   });
+  for (const clients of [0, 1.5, 101, '2'])
+    await expect(explore({ seeds: 1, clients } as never, () => {})).rejects.toThrow(
+      'clients must be an integer',
+    );
   await expect(explore({ seeds: 1 }, () => {})).rejects.toThrow('awaits injectFaults()');
 });

@@ -1,32 +1,37 @@
-import { checkOptions, type LogFields, type OptionNames } from '@smalti/core';
+import { checkOptions, type LogFields, type OptionNames, SmaltiError } from '@smalti/core';
 import type { MachineDefinition } from '@smalti/machine';
 import type { HandWrittenMachine } from '@smalti/node';
 import type { SimRandom } from '@smalti/simulator';
 import type { DefinedMember, MachineMember } from '../machine-member.ts';
 import type { Smalti } from '../smalti.ts';
 import { CLUSTER_INTERNALS, type ClusterInternals } from './cluster-internals.ts';
-import { RandomFaults } from './random-faults.ts';
-import { invalid, TestCluster, type TestClusterOptions } from './test-cluster.ts';
+import { HeldLeases } from './held-leases.ts';
+import { ProcessSteps } from './process-steps.ts';
+import { type Host, RandomFaults } from './random-faults.ts';
+import type { TestClient } from './test-client.ts';
+import { type ClientOf, invalid, TestCluster, type TestClusterOptions } from './test-cluster.ts';
 import type { TestNode } from './test-node.ts';
-import type { VirtualTime } from './virtual-time.ts';
+import { Timeline } from './timeline.ts';
 
 /** The options of {@link explore}. Warnings go to the timeline, so there is no `logger`. */
 export interface ExploreOptions extends Omit<TestClusterOptions, 'seed' | 'logger' | 'now'> {
   /** How many seeds to run, counting from 1; or a list of seeds, such as `[7]` to replay one. */
   readonly seeds: number | readonly number[];
+  /** The number of clients that `onEachClient` starts, 1 to 100. They are named `w1`, `w2` and so on. Default 3. */
+  readonly clients?: number;
   /** The wall clock at the start. Default: 1 January 2030, so that a seed replays on any day. */
   readonly now?: number | Date;
   /** A seed fails if its scenario takes more than this many virtual milliseconds. Default: one hour. */
   readonly timeoutMs?: number;
 }
 
-/** What a worker gets besides its node. */
+/** What a worker gets besides its node or client. */
 export interface WorkerContext {
-  /** The name of the node. */
+  /** The name of the node or client. */
   readonly id: string;
-  /** Simulates work that takes time. Unlike `cluster.sleep`, it never resolves once the node has crashed, so the work stops there. */
+  /** Simulates work that takes time, and waits out a pause. Unlike `cluster.sleep`, it never resolves once the process has crashed. */
   sleep(ms: number): Promise<void>;
-  /** Adds a line to the timeline, with the node's name. */
+  /** Adds a line to the timeline, with the name of the node or client. */
   note(text: string): void;
 }
 
@@ -37,8 +42,14 @@ export interface Exploration<Node = Smalti> {
   /** Calls `start` for each node now, and again whenever that node has restarted. If `start` throws or rejects, the seed fails. */
   onEachNode(start: (node: Node, context: WorkerContext) => unknown): void;
   /**
-   * Crashes nodes and splits the network for `ms` virtual milliseconds, by default a minute. Resolves when all nodes run again, and a
-   * majority follows a leader. The leases of crashed holders may not have ended by then.
+   * Works like `onEachNode` for the clients that the `clients` option counts. The first call starts them, and `start` is called when a
+   * client has connected. Unlike the clients of `cluster.connect`, they crash, restart and are cut off.
+   */
+  onEachClient(start: (client: ClientOf<Node>, context: WorkerContext) => unknown): void;
+  /**
+   * Crashes and pauses processes and splits the network for `ms` virtual milliseconds, by default a minute. The pause of a holder of a
+   * lock or a job can last up to a minute longer. Resolves when all processes run again, and a majority follows a leader. The leases of
+   * crashed holders may not have ended by then.
    */
   injectFaults(ms?: number): Promise<void>;
   /** Adds a line to the timeline. */
@@ -48,38 +59,39 @@ export interface Exploration<Node = Smalti> {
 }
 
 type Scenario<Node> = (run: Exploration<Node>) => unknown;
+type Worker = (api: unknown, context: WorkerContext) => unknown;
 
 const OPTIONS: OptionNames<ExploreOptions> = {
   seeds: true,
   timeoutMs: true,
   nodes: true,
+  clients: true,
   now: true,
   skipIdleTime: true,
   timing: true,
   limits: true,
   checkpoints: true,
   machine: true,
+  plugins: true,
 };
 const DEFAULT_NOW = Date.UTC(2030, 0, 1);
 const DEFAULT_TIMEOUT_MS = 3_600_000;
 const DEFAULT_FAULTS_MS = 60_000;
-/** The message of an error shows this many lines at the end of the timeline. */
-const MAX_SHOWN_LINES = 200;
+const MAX_CLIENTS = 100;
 
 /** The error of {@link explore}. Its `cause` is what the scenario or a worker threw. */
 export class ExploreError extends Error {
   override readonly name = 'ExploreError';
   readonly seed: number;
-  /** The faults, elections, warnings and notes of the run, each with its virtual time. */
+  /** The faults, elections, grants of locks, warnings and notes of the run, each with its virtual time. */
   readonly timeline: readonly string[];
 
-  constructor(seed: number, timeline: readonly string[], cause: unknown) {
-    const hidden = timeline.length - MAX_SHOWN_LINES;
+  /** @param shown the lines of the timeline that the message shows. */
+  constructor(seed: number, timeline: readonly string[], cause: unknown, shown = timeline) {
     const lines = [
       `seed ${seed} failed: ${cause instanceof Error ? cause.message : String(cause)}`,
       `Replay it with { seeds: [${seed}] }. Its timeline:`,
-      ...(hidden > 0 ? [`(${hidden} earlier lines are in the error's timeline property)`] : []),
-      ...timeline.slice(-MAX_SHOWN_LINES),
+      ...shown,
     ];
     super(lines.join('\n'), { cause });
     this.seed = seed;
@@ -106,7 +118,7 @@ export function explore<Command, Query, Result>(
 export function explore(options: ExploreOptions, scenario: Scenario<Smalti>): Promise<void>;
 export async function explore(options: ExploreOptions, scenario: Scenario<never>): Promise<void> {
   checkOptions('explore', options, OPTIONS);
-  const { seeds, now = DEFAULT_NOW, timeoutMs = DEFAULT_TIMEOUT_MS, ...rest } = options;
+  const { seeds, clients = 3, now = DEFAULT_NOW, timeoutMs = DEFAULT_TIMEOUT_MS, ...rest } = options;
   const list: unknown = Number.isSafeInteger(seeds)
     ? Array.from({ length: Number(seeds) }, (_, at) => at + 1)
     : seeds;
@@ -114,14 +126,16 @@ export async function explore(options: ExploreOptions, scenario: Scenario<never>
     throw invalid('seeds', seeds, 'a number of seeds, 1 or more, or a list of integers such as [7]');
   if (!Number.isFinite(timeoutMs) || timeoutMs <= 0)
     throw invalid('timeoutMs', timeoutMs, 'a number of milliseconds above 0');
+  if (!Number.isInteger(clients) || clients < 1 || clients > MAX_CLIENTS)
+    throw invalid('clients', clients, `an integer from 1 to ${MAX_CLIENTS}`);
   if (typeof scenario !== 'function') throw invalid('the scenario', scenario, 'a function');
   let hasInjected = false;
   for (const seed of list) {
     let run: SeedRun | undefined;
     const log = (text: string, fields?: LogFields) =>
-      run?.note(`${fields?.node ?? fields?.client} logs: ${text}`);
+      run?.timeline.event(`${fields?.node ?? fields?.client} logs: ${text}`);
     const cluster = await TestCluster.start({ ...rest, seed, now, logger: { warn: log, error: log } });
-    run = new SeedRun(seed, cluster);
+    run = new SeedRun(seed, cluster, clients, !rest.machine);
     await run.play(scenario as Scenario<unknown>, timeoutMs).finally(() => cluster.close());
     hasInjected ||= run.hasInjected;
   }
@@ -129,125 +143,168 @@ export async function explore(options: ExploreOptions, scenario: Scenario<never>
     throw invalid('the scenario', 'one without faults', 'a function that awaits injectFaults()');
 }
 
-/** Runs a scenario with one seed, and records its timeline. */
+/** Runs a scenario with one seed. */
 class SeedRun {
   hasInjected = false;
+  readonly timeline: Timeline;
   readonly #seed: number;
   readonly #cluster: TestCluster<unknown>;
-  readonly #time: VirtualTime;
-  readonly #nodes: readonly TestNode[];
+  readonly #internals: ClusterInternals;
   readonly #faultRandom: SimRandom;
-  readonly #began: number;
-  readonly #timeline: string[] = [];
-  readonly #workers: Parameters<Exploration<unknown>['onEachNode']>[0][] = [];
-  #faults: RandomFaults | null = null;
+  readonly #leases: HeldLeases;
+  readonly #clientIds: readonly string[];
+  readonly #steps: ProcessSteps;
+  readonly #nodeWorkers: Worker[] = [];
+  readonly #clientWorkers: Worker[] = [];
   #fail: (error: unknown) => void = () => {};
+  #hasEnded = false;
 
-  constructor(seed: number, cluster: TestCluster<unknown>) {
-    const { time, nodes } = CLUSTER_INTERNALS.get(cluster) as ClusterInternals;
+  constructor(seed: number, cluster: TestCluster<unknown>, clients: number, isKeyspace: boolean) {
+    this.#internals = CLUSTER_INTERNALS.get(cluster) as ClusterInternals;
+    const { time } = this.#internals;
+    this.timeline = new Timeline(time);
     this.#seed = seed;
     this.#cluster = cluster;
-    this.#time = time;
-    this.#nodes = nodes;
     this.#faultRandom = time.simulation.random.fork('faults');
-    this.#began = time.now;
-  }
-
-  note(text: string): void {
-    this.#timeline.push(`${((this.#time.now - this.#began) / 1_000).toFixed(3).padStart(10)} s  ${text}`);
+    this.#leases = new HeldLeases(time.simulation, (text) => this.timeline.routine(text));
+    this.#clientIds = Array.from({ length: clients }, (_, index) => `w${index + 1}`);
+    this.#steps = new ProcessSteps(time, isKeyspace ? this.#leases : null);
   }
 
   /** @throws ExploreError */
   async play(scenario: Scenario<unknown>, timeoutMs: number): Promise<void> {
-    const random = this.#time.simulation.random.fork('scenario');
+    const { time, nodes } = this.#internals;
+    const random = time.simulation.random.fork('scenario');
     const exploration: Exploration<unknown> = {
       seed: this.#seed,
       cluster: this.#cluster,
       onEachNode: (start) => {
         if (typeof start !== 'function') throw invalid('the argument of onEachNode', start, 'a function');
-        this.#workers.push(start);
-        for (const node of this.#nodes) this.#startWorker(node, start);
+        this.#nodeWorkers.push(start);
+        for (const node of nodes) this.#startWorker(node, start);
+      },
+      onEachClient: (start) => {
+        if (typeof start !== 'function') throw invalid('the argument of onEachClient', start, 'a function');
+        this.#clientWorkers.push(start as Worker);
+        for (const client of this.#workerClients) this.#startWorker(client, start as Worker);
+        if (this.#clientWorkers.length === 1) for (const id of this.#clientIds) void this.#connectWorker(id);
       },
       injectFaults: (ms = DEFAULT_FAULTS_MS) => this.#injectFaults(ms),
-      note: (text) => this.note(text),
+      note: (text) => this.timeline.routine(text),
       random: () => random.next(),
     };
-    for (const node of this.#nodes) this.#attach(node);
-    this.#restartWithWorkers();
+    for (const node of nodes) this.#attachNode(node);
+    this.#attachCluster();
     const outcome = new Promise((resolve, reject) => {
       this.#fail = reject;
       const text = `the scenario timed out after ${timeoutMs} ms of virtual time. Raise timeoutMs, or check whether it waits for real I/O, or for a call on a node that has crashed`;
-      this.#time.setTimer(timeoutMs, () => reject(new Error(text)));
+      time.setTimer(timeoutMs, () => reject(new Error(text)));
       (async () => await scenario(exploration))().then(resolve, reject);
     });
     try {
-      await this.#time.drive(outcome);
+      await time.drive(outcome);
     } catch (error) {
-      throw new ExploreError(this.#seed, [...this.#timeline], error);
+      throw new ExploreError(this.#seed, [...this.timeline.lines], error, this.timeline.excerpt());
+    } finally {
+      this.#hasEnded = true;
     }
+  }
+
+  get #workerClients(): TestClient[] {
+    const { clients, workerIds } = this.#internals;
+    return clients.filter(({ id }) => workerIds.has(id));
   }
 
   async #injectFaults(ms: number): Promise<void> {
     if (!Number.isFinite(ms) || ms <= 0) throw invalid('ms', ms, 'a number of milliseconds above 0');
-    if (this.#faults !== null)
+    if (this.#steps.faults !== null)
       throw invalid('injectFaults', 'overlapping', 'awaited before it is called again');
+    const { time, nodes, workerIds } = this.#internals;
     this.hasInjected = true;
-    this.#faults = new RandomFaults({
-      time: this.#time,
-      nodes: this.#nodes,
+    this.#steps.faults = new RandomFaults({
+      time,
+      nodes,
+      workerClients: () => this.#workerClients,
+      leases: this.#leases,
       random: this.#faultRandom,
-      restart: ({ id }) => this.#cluster.restart(id).catch(this.#fail),
-      note: (text) => this.note(text),
+      restart: ({ id }) =>
+        workerIds.has(id) ? this.#connectWorker(id) : this.#cluster.restart(id).catch(this.#fail),
+      note: (text) => this.timeline.event(text),
     });
-    await this.#faults.run(ms);
-    this.#faults = null;
+    await this.#steps.faults.run(ms);
+    this.#steps.faults = null;
     await this.#cluster.leader();
-    this.note('the faults are over');
+    this.timeline.event('the faults are over');
   }
 
-  /** Makes every restart, by a fault or by the scenario, start the node's workers. */
-  #restartWithWorkers(): void {
-    const restart = this.#cluster.restart.bind(this.#cluster);
-    this.#cluster.restart = async (id) => {
+  /** Starts a client of `onEachClient`. Like a supervisor, it tries again for as long as the client reaches no node. */
+  async #connectWorker(id: string): Promise<void> {
+    if (this.#hasEnded) return;
+    this.#internals.workerIds.add(id);
+    await this.#cluster.connect({ id }).catch(async (error) => {
+      if (!(error instanceof SmaltiError && error.code === 'OFFLINE')) return this.#fail(error);
+      await this.#connectWorker(id);
+    });
+  }
+
+  /** Makes every start of a process, by a fault or by the scenario, start its workers, and exposes the sleeps of processes to faults. */
+  #attachCluster(): void {
+    const cluster = this.#cluster;
+    const { nodes, clients, workerIds } = this.#internals;
+    const [restart, connect, sleep] = [
+      cluster.restart.bind(cluster),
+      cluster.connect.bind(cluster),
+      cluster.sleep.bind(cluster),
+    ];
+    cluster.restart = async (id) => {
       const api = await restart(id);
-      const node = this.#nodes.find((each) => each.id === id) as TestNode;
-      this.note(`${id} restarts`);
-      this.#attach(node);
-      for (const start of this.#workers) this.#startWorker(node, start);
+      const node = nodes.find((each) => each.id === id) as TestNode;
+      this.timeline.event(`${id} restarts`);
+      this.#attachNode(node);
+      for (const start of this.#nodeWorkers) this.#startWorker(node, start);
       return api;
     };
+    const started = new Set<TestClient>();
+    cluster.connect = async (options) => {
+      const api = await connect(options);
+      const client = clients.find(({ process }) => process?.api === api);
+      if (client === undefined) return api;
+      if (started.has(client)) this.timeline.event(`${client.id} restarts`);
+      started.add(client);
+      this.#steps.attachClient(client);
+      if (workerIds.has(client.id)) for (const start of this.#clientWorkers) this.#startWorker(client, start);
+      return api;
+    };
+    cluster.sleep = (ms) => this.#steps.clusterSleep(() => sleep(ms));
   }
 
-  /** Records the elections that the node's current process wins, and exposes its writes to faults. */
-  #attach(node: TestNode): void {
-    const { process } = node;
-    if (process?.member.calls == null) return;
-    const { calls, group } = process.member;
-    const execute = calls.execute.bind(calls);
-    calls.execute = (...args) => {
-      const faults = node.process === process ? this.#faults : null;
-      return faults === null ? execute(...args) : faults.aroundWrite(node, args[0], () => execute(...args));
-    };
+  /** Records the elections that the node's current process wins, and exposes its calls to faults. */
+  #attachNode(node: TestNode): void {
+    if (node.process === null) return;
+    const { group } = node.process.member;
+    this.#steps.attachNode(node);
     const noteElections = async (): Promise<void> => {
-      for await (const role of group.when.roles()) if (role === 'leader') this.note(`${node.id} leads`);
+      for await (const role of group.when.roles())
+        if (role === 'leader') this.timeline.event(`${node.id} leads`);
     };
     // The stream throws if the node stops or is removed, and then no election follows.
     noteElections().catch(() => {});
   }
 
-  #startWorker(node: TestNode, start: (node: unknown, context: WorkerContext) => unknown): void {
-    const { id, process, host } = node;
+  #startWorker({ id, process, host }: Host, start: Worker): void {
     if (process === null) return;
     const owner = host.process;
     const context: WorkerContext = {
       id,
-      sleep: (ms) => new Promise((resolve) => this.#time.setTimer(ms, resolve, owner)),
-      note: (text) => this.note(`${id}: ${text}`),
+      sleep: (ms) => this.#steps.workerSleep(owner, ms),
+      note: (text) => this.timeline.routine(`${id}: ${text}`),
     };
-    (async () => await start(process.api, context))().catch((error) => {
-      if (!owner.alive) return;
-      this.note(`the worker of ${id} throws`);
-      this.#fail(error);
-    });
+    this.#internals.time.context
+      .run(owner, async () => await start(process.api, context))
+      .catch((error) => {
+        if (!owner.alive) return;
+        this.timeline.event(`the worker of ${id} throws`);
+        this.#fail(error);
+      });
   }
 }
