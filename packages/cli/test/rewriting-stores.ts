@@ -1,4 +1,5 @@
-import { appendFileSync, mkdirSync, readdirSync, readFileSync, renameSync, statSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import { appendFileSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { type GroupId, silentLogger, toPeerId } from '@smalti/core';
 import { called } from '@smalti/fixtures/checkpoints';
@@ -28,6 +29,32 @@ export const rewriting = {
   checkpointStore: async (context: CheckpointStoreContext) =>
     renamed(await openChunks({ ...context, disk: await rewrite(context) })),
 };
+
+/** Plugins that keep a built-in store beside the data directory `data`, in a folder that is named after the path of their directory. */
+export function keptBeside(data: string) {
+  const diskOf = ({ directory }: StoreContext) => openDisk(besideOf(data, directory));
+  return {
+    logStore: async (context: LogStoreContext) =>
+      renamed(await openWal({ ...context, disk: await diskOf(context) })),
+    checkpointStore: async (context: CheckpointStoreContext) =>
+      renamed(await openChunks({ ...context, disk: await diskOf(context) })),
+  };
+}
+
+function besideOf(data: string, directory: string): string {
+  return join(data, '..', 'outside', createHash('sha256').update(directory).digest('hex').slice(0, 16));
+}
+
+/** Converts the directory of node n3 from the built-in stores to `keptBeside`. */
+export async function convertToKeptBeside(data: string, group: GroupId): Promise<void> {
+  await convertToRewriting(data, group);
+  mkdirSync(join(data, '..', 'outside'));
+  for (const folder of [data, join(data, 'checkpoints')]) {
+    renameSync(join(folder, 'db', 'data'), besideOf(data, folder));
+    for (const name of readdirSync(folder).filter((each) => /^(?:db|LOG|\w+\.db)$/.test(each)))
+      rmSync(join(folder, name), { recursive: true });
+  }
+}
 
 /** Converts the directory of node n3 from the built-in stores to `rewriting`. */
 export async function convertToRewriting(data: string, group: GroupId): Promise<void> {

@@ -43,7 +43,13 @@ import { openWal } from '@smalti/storage-wal';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { runDoctor } from '../../src/doctor/index.ts';
 import { writeMarker } from '../../src/start/marker.ts';
-import { convertToRewriting, filesIn, rewriting } from '../rewriting-stores.ts';
+import {
+  convertToKeptBeside,
+  convertToRewriting,
+  filesIn,
+  keptBeside,
+  rewriting,
+} from '../rewriting-stores.ts';
 
 const GROUP = toGroupId('a1'.repeat(32));
 const SECTOR = 512;
@@ -385,4 +391,26 @@ describe('with store plugins that write whenever they open', () => {
     await examine({ ...rewriting, logStore });
     expect(originals).toEqual([data]);
   });
+});
+
+describe('with store plugins that derive an outside location from their directory', () => {
+  beforeEach(() => convertToKeptBeside(data, GROUP));
+
+  it('finds their data, and creates no other store', async () => {
+    const stores = () => readdirSync(join(data, '..', 'outside'));
+    const before = [stores(), filesIn(data)];
+    expect(await doctor(data, true, keptBeside(data))).toMatchObject({
+      code: 0,
+      report: { nodes: [{ groups: [{ last: { index: 20 } }], checkpoints: [{ index: 12 }], findings: [] }] },
+    });
+    expect([stores(), filesIn(data)]).toEqual(before);
+  });
+
+  it.runIf(THOROUGH)(
+    'reports no damage if a log store with files in its directory misses its log from the copy',
+    async () => {
+      writeFileSync(join(data, 'LOG'), '');
+      await expect(doctor(data, true, keptBeside(data))).rejects.toThrow('the log may be intact');
+    },
+  );
 });

@@ -46,7 +46,7 @@ import { wsTransport } from '@smalti/transport-ws';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { runRecover } from '../../src/recovery/index.ts';
 import type { RecoverSettings } from '../../src/settings/index.ts';
-import { convertToRewriting, filesIn, rewriting } from '../rewriting-stores.ts';
+import { convertToRewriting, filesIn, keptBeside, rewriting } from '../rewriting-stores.ts';
 
 const KEYS = { keys: [Buffer.from('the key of the group')], exposed: false, doubt: null };
 const CLUSTER = toClusterId('c3'.repeat(16));
@@ -130,7 +130,7 @@ function old(): Record<string, string> {
   return Object.fromEntries(names.map((name) => [name, readFileSync(join(settings.data, name), 'base64')]));
 }
 
-async function start(data: string): Promise<KvNode> {
+async function start(data: string, changes: Partial<MemberSettings> = {}): Promise<KvNode> {
   const nodeSettings: MemberSettings = {
     id: 'n3',
     network: 'smalti',
@@ -154,6 +154,7 @@ async function start(data: string): Promise<KvNode> {
     timing: {},
     limits: {},
     servers: {},
+    ...changes,
   };
   return await KvNode.start(nodeSettings, KEYS.keys, silentLogger, { online: () => {} });
 }
@@ -355,9 +356,16 @@ describe('with store plugins that write whenever they open', () => {
     },
   );
 
-  it('keeps nodes out of the old directory while it reads the copy, and leaves the files of its stores unchanged', async () => {
+  it.runIf(THOROUGH)('creates no store in a directory that has none', async () => {
+    const data = join(dir, 'empty');
+    mkdirSync(data);
+    await expect(recover({ data, plugins: rewriting, into: null })).rejects.toThrow('contains no log');
+    expect(readdirSync(data)).toEqual([]);
+  });
+
+  it('keeps nodes out of the old directory while it reads the copy, and leaves the files of its log unchanged', async () => {
     await convertToRewriting(settings.data, GROUP);
-    const stored = () => ['db', 'checkpoints'].map((name) => filesIn(join(settings.data, name)));
+    const stored = () => filesIn(join(settings.data, 'db'));
     const before = stored();
     const holders: unknown[] = [];
     const logStore: typeof rewriting.logStore = async (context) => {
@@ -367,5 +375,30 @@ describe('with store plugins that write whenever they open', () => {
     expect((await recover({ plugins: { ...rewriting, logStore } })).code).toBe(0);
     expect(holders).toMatchObject([{ isSeen: true }]);
     expect(stored()).toEqual(before);
+  });
+});
+
+describe.runIf(THOROUGH)('with store plugins that derive an outside location from their directory', () => {
+  it('finds the log of a node that has run', async () => {
+    const data = join(dir, 'used');
+    const plugins = keptBeside(data);
+    const node = await start(data, { plugins });
+    await node.group?.when.online();
+    await node.close();
+    const { out } = await recover({ data, plugins, into: null });
+    expect(JSON.parse(out)).toMatchObject({ members: ['n3'] });
+    expect(readdirSync(join(dir, 'outside'))).toHaveLength(2);
+  });
+
+  it('gives the original directory to a checkpoint store, even if it has files there', async () => {
+    mkdirSync(join(settings.data, 'checkpoints'));
+    writeFileSync(join(settings.data, 'checkpoints', 'LOG'), '');
+    const directories: string[] = [];
+    const checkpointStore: typeof rewriting.checkpointStore = (context) => {
+      directories.push(context.directory);
+      return keptBeside(settings.data).checkpointStore(context);
+    };
+    expect((await recover({ plugins: { checkpointStore } })).code).toBe(0);
+    expect(directories).toEqual([settings.data, join(dir, 'new')].map((each) => join(each, 'checkpoints')));
   });
 });

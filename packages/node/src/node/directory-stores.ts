@@ -18,8 +18,8 @@ import { NODE_LOCK } from './locked-directory.ts';
 import { MACHINE_STATE } from './machine-host.ts';
 import { ASIDE } from './removed-directory.ts';
 import { CHECKPOINTS } from './restored-directory.ts';
-import { StoreCopy } from './store-copy.ts';
-import { readStoreRecord, type StoreRecord, writeStoreRecord } from './store-record.ts';
+import { CopyFailed, StoreCopy } from './store-copy.ts';
+import { readStoreRecord, STORE_RECORD, type StoreRecord, writeStoreRecord } from './store-record.ts';
 
 /**
  * For each kind of store: the built-in store, the start of its `identity` file, the name of `StoreContext.file`, and the names in
@@ -42,10 +42,14 @@ const STORES = {
 type StoreKind = keyof typeof STORES;
 type Store = LogStore | SnapshotStore;
 
+/** The files that a node keeps beside those of its stores. */
+const NODE_FILES =
+  /^(?:store\.json|machine|audit\.jsonl|archive\.json|restored|removed|given-up|node-id|last-open|\.smalti-.*)(?:\.new)?$/;
+
 /** A grace period so long that no chunks are garbage-collected while a tool reads the checkpoints. */
 const NEVER_MS = 86_400_000;
 
-/** How a tool opens a directory without changing it. The built-in stores get a read-only disk, and plugins get a {@link StoreCopy}. */
+/** How a tool opens a directory without changing it. The built-in stores get a read-only disk, and plugins normally get a {@link StoreCopy}. */
 export interface ReadOnlyAccess {
   /** With `shared`, a node may be using the directory. */
   readonly readOnly: true | 'shared';
@@ -102,15 +106,17 @@ export class DirectoryStores {
     const isBuiltIn = factory === openWal;
     const recorded = await this.#recordOf('logStore', directory, isBuiltIn);
     if (!isBuiltIn && this.#access?.readOnly !== 'shared' && !this.#isLocked) await refuseHeld(directory);
-    if (!isBuiltIn && this.#access?.readOnly === true) await this.#lockOriginal(directory);
-    const place = await this.#placeOf('logStore', directory, platform, isBuiltIn);
+    const isCopied =
+      !isBuiltIn && this.#access !== undefined && !(await isKeptElsewhere('logStore', directory));
+    if (isCopied && this.#access?.readOnly === true) await this.#lockOriginal(directory);
+    const place = await this.#placeOf('logStore', directory, platform, isBuiltIn, isCopied);
     const context = { ...place, node, accept, progress, ...(isBuiltIn ? { options: wal } : {}) };
     const store = await this.#open<LogStoreContext, LogStore>('logStore', factory, context, recorded);
     return await closedOnError(store, async () => {
       // If the lock is already held at this point, the log store has taken it.
-      if (!isBuiltIn && this.#access === undefined) await this.#holdLock(place.disk);
+      if (!isBuiltIn && !isCopied && this.#access?.readOnly !== 'shared') await this.#holdLock(place.disk);
       if (recorded?.durable && recorded.incarnation !== store.identity.incarnation)
-        throw otherLog(directory, store, place.copyOf !== undefined);
+        throw otherLog(directory, store, isCopied);
       accept(store.groups);
       if (this.#access !== undefined || recorded?.incarnation === store.identity.incarnation) return;
       // These checkpoints belong to a log that was lost with the previous process.
@@ -130,7 +136,12 @@ export class DirectoryStores {
       isBuiltIn && this.#access !== undefined
         ? (context: CheckpointStoreContext) => openChunks({ ...context, options: { graceMs: NEVER_MS } })
         : given;
-    const place = await this.#placeOf('checkpointStore', directory, platform, isBuiltIn);
+    // Nothing shows whether a copy has all of a store's checkpoints, so a recovery, which has no other source, reads the original.
+    const isCopied =
+      !isBuiltIn &&
+      this.#access?.readOnly === 'shared' &&
+      !(await isKeptElsewhere('checkpointStore', directory));
+    const place = await this.#placeOf('checkpointStore', directory, platform, isBuiltIn, isCopied);
     const store = await this.#open('checkpointStore', factory, { ...place, owner }, recorded);
     if (this.#access !== undefined || recorded !== null) return store;
     return await closedOnError(store, () => record('checkpointStore', directory, store, owner));
@@ -159,6 +170,7 @@ export class DirectoryStores {
     directory: string,
     platform: Platform,
     isBuiltIn: boolean,
+    isCopied: boolean,
   ): Promise<StoreContext> {
     const { file, omitted } = STORES[kind];
     if (this.#access === undefined || isBuiltIn) {
@@ -166,11 +178,13 @@ export class DirectoryStores {
       return { ...platform, directory, disk, file: join(directory, file) };
     }
     // Only `disk` can be made read-only, and a plugin may use `directory` or `file` instead.
-    const copy = await this.#copy.add(directory, omitted);
+    const copy = await this.#copy.add(directory, (name) =>
+      isCopied ? !omitted.has(name) : name.startsWith(file),
+    );
     return {
       ...platform,
-      directory: copy,
-      disk: await openDisk(copy),
+      directory: isCopied ? copy : directory,
+      disk: await (isCopied ? openDisk(copy) : openDisk(directory, this.#access)),
       file: join(copy, file),
       copyOf: directory,
     };
@@ -255,12 +269,12 @@ export async function refuseHeld(directory: string): Promise<void> {
 
 function otherLog(directory: string, { descriptor }: LogStore, isCopy: boolean): SmaltiError {
   const advice = isCopy
-    ? '. This command opens a copy of the directory, so a store that derives another location from `directory` must use `copyOf` instead'
+    ? '. This command opens a copy of the directory, so the log may be intact if the store derives another location from `directory` instead of `copyOf`'
     : ', or give the node an empty directory';
   const message =
     `${directory}: ${descriptor.name} opened a different log from the one that this node wrote. Restore the store's files or its ` +
     `configuration${advice}`;
-  return new SmaltiError('STORAGE_FOREIGN', message, { details: { directory } });
+  return new (isCopy ? CopyFailed : SmaltiError)('STORAGE_FOREIGN', message, { details: { directory } });
 }
 
 async function record(
@@ -270,6 +284,18 @@ async function record(
   owner: Omit<StoreRecord, 'name' | 'durable'>,
 ): Promise<void> {
   if (name !== STORES[kind].builtIn) await writeStoreRecord(directory, { name, durable, ...owner });
+}
+
+/**
+ * Returns true if a plugin has used a directory, but keeps nothing in it. Such a store may derive its location from the directory's path, so it would
+ * create a new, empty store for a copy.
+ */
+async function isKeptElsewhere(kind: StoreKind, directory: string): Promise<boolean> {
+  const names = await readdir(directory).catch((): string[] => []);
+  return (
+    names.includes(STORE_RECORD) &&
+    names.every((name) => STORES[kind].omitted.has(name) || NODE_FILES.test(name))
+  );
 }
 
 /** Lists `StoreContext.file` and the files whose names add a suffix to it. */

@@ -11,7 +11,10 @@ const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 /** The prefix of the files that hold directory locks. Closing such a file would release a lock that this process holds. */
 const LOCK_PREFIX = '.smalti-';
 
-/** A store's files could not be copied. This says nothing about the data. The code is `STORAGE_FULL` or `STORAGE_ACCESS`. */
+/**
+ * A store's files could not be copied (`STORAGE_FULL`, `STORAGE_ACCESS`), or the store did not find its log from the copy
+ * (`STORAGE_FOREIGN`). This is no proof of damage.
+ */
 export class CopyFailed extends SmaltiError {}
 
 /** A file or folder to copy. `path` is relative to the store's directory. */
@@ -41,12 +44,12 @@ export class StoreCopy {
   /**
    * Copies the data directory or a folder in it, and returns the path of the copy. Symbolic links are followed, because a store would
    * write to the originals through a copied link.
-   * @param omitted the names in `directory` that do not belong to the store.
+   * @param isWanted selects the names in `directory` to copy.
    * @throws CopyFailed
    */
-  async add(directory: string, omitted: ReadonlySet<string>): Promise<string> {
+  async add(directory: string, isWanted: (name: string) => boolean): Promise<string> {
     try {
-      const entries = await list(directory, omitted);
+      const entries = await list(directory, isWanted);
       await this.#checkRoom(directory, entries);
       this.#root ??= this.#makeRoot();
       const copy = join(this.#root, basename(this.#data), relative(this.#data, directory));
@@ -61,7 +64,7 @@ export class StoreCopy {
           this.#wasRead(stats.size);
         }
       }
-      this.isTorn ||= stampOf(entries) !== stampOf(await list(directory, omitted));
+      this.isTorn ||= stampOf(entries) !== stampOf(await list(directory, isWanted));
       return copy;
     } catch (cause) {
       if (cause instanceof CopyFailed) throw cause;
@@ -129,14 +132,14 @@ function needsCopy(directory: string): string {
 }
 
 /** Lists the regular files and the folders in a directory, each folder before its contents. */
-async function list(directory: string, omitted: ReadonlySet<string>): Promise<readonly Listed[]> {
+async function list(directory: string, isWanted: (name: string) => boolean): Promise<readonly Listed[]> {
   const entries: Listed[] = [];
   const visit = async (folder: string, above: readonly string[]): Promise<void> => {
     const real = await realpath(join(directory, folder));
     // A link to a folder that contains the link would be followed forever.
     if (above.some((each) => `${each}${sep}`.startsWith(real.endsWith(sep) ? real : `${real}${sep}`))) return;
     for (const name of (await readdir(real)).sort()) {
-      if (name.startsWith(LOCK_PREFIX) || (folder === '' && omitted.has(name))) continue;
+      if (name.startsWith(LOCK_PREFIX) || (folder === '' && !isWanted(name))) continue;
       const path = join(folder, name);
       const stats = await stat(join(real, name)).catch(unlessGone);
       if (stats?.isFile() || stats?.isDirectory()) entries.push({ path, stats });

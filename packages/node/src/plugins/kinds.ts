@@ -29,8 +29,8 @@ export interface StoreContext extends Platform {
   /** A path in that directory, for a store that needs one file. The store may also create files that add a suffix to this name. */
   readonly file: string;
   /**
-   * The original directory, if `directory` is a temporary copy of it. `doctor` and `recover` open a store on a copy, so that they change
-   * nothing. A store that keeps its data elsewhere should then open that data read-only, and expect that a node may be using it.
+   * The original directory. Only `doctor` and `recover` set it, for which `directory` may be a temporary copy. A store that keeps data
+   * elsewhere should then derive that location from this path, open it read-only, and expect that a node may be using it.
    */
   readonly copyOf?: string;
 }
