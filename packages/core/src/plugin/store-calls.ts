@@ -97,7 +97,8 @@ export class StoreMethod {
       if (guard.violation !== null) awaitDone(MAX_DONE_SECONDS.finished);
       else if (promise !== undefined && !lateMethods.get(guard)?.has(this.#name)) {
         const seemsFinished = checked === undefined ? !lateMethods.has(guard) : promise.value !== undefined;
-        awaitDone(MAX_DONE_SECONDS[seemsFinished ? 'finished' : 'queued']);
+        // The first `put` is as large as any other, so it may be slow after every restart.
+        awaitDone(MAX_DONE_SECONDS[seemsFinished && this.#key !== 'put' ? 'finished' : 'queued']);
       }
     };
     if (guard.violation !== null && !this.#isClose) {

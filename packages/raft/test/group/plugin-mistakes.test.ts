@@ -145,13 +145,31 @@ describe('a store', () => {
     ['is missing', missing, 'is missing'],
     ['throws', throwing, 'threw instead of passing its error to done: boom'],
     ['rejects', rejecting, 'rejected instead of passing its error to done: boom'],
-    ['resolves instead of calling done', resolving, 'returned, but did not call done within 8 seconds'],
     ['takes no callback', () => () => {}, 'must call done'],
     ['passes a plain error', giving(() => [new Error('boom')]), 'reported an error: boom'],
     ['passes its result first', giving(() => [[]]), 'called done with an array of length 0 as its first'],
   ])('is named if a method %s', async (_, mistake, text) => {
     for (const member of methods)
       expect(await firstError({ [member]: mistake })).toContain(`${nameOf(member)} ${text}`);
+  });
+
+  it('is named if a method resolves instead of calling done', async () => {
+    for (const member of methods.filter((each) => each !== 'snapshots.put'))
+      expect(await firstError({ [member]: resolving })).toContain(
+        `${nameOf(member)} returned, but did not call done within 8 seconds`,
+      );
+  });
+
+  it.each([
+    [60_000, null],
+    [400_000, expect.stringMatching(/put of .* did not call done within 300 seconds/)],
+  ])('has 5 minutes for the first put that it queues (%i ms)', async (delayMs, message) => {
+    const put = async (_: unknown, done: Any) => void ports.clock.setTimer(delayMs, () => done(null));
+    const { sim, ports, snapshots } = world({ 'snapshots.put': () => put });
+    const results: unknown[] = [];
+    checkedSnapshotStore(snapshots, ports).put(new Map(), (error) => results.push(error?.message ?? null));
+    await sim.runFor(500_000);
+    expect(results).toEqual([message]);
   });
 
   const entries = (change: (entry: Any) => unknown) => giving((read) => [null, read.map(change)]);
