@@ -4,6 +4,8 @@ import {
   type Codec,
   checkedCodec,
   isThenable,
+  type Logger,
+  type Settled,
   type StateSync,
   synchronous,
 } from '@smalti/core';
@@ -22,6 +24,20 @@ export interface ChildMessage {
 /** Returns the result of a child's method. @throws PluginMismatch if it is a promise. */
 export function atOnce<T>(strategy: AnyStrategy | undefined, method: string, result: T): T {
   return isThenable(result) ? synchronous(result, `${method} of ${strategy?.name}`) : result;
+}
+
+/** Logs the failed task of a child that has no method `completed`. The runtime cannot, because it sees only the combined strategy. */
+export function warnOfFailure(
+  strategy: AnyStrategy | undefined,
+  tag: string,
+  outcome: Settled,
+  logger: Logger,
+): void {
+  if (!outcome.ok) logger.warn(`${strategy?.name}: the task ${tag} failed: ${reasonOf(outcome.error)}`);
+}
+
+export function reasonOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
 }
 
 /** Returns one codec for the messages of all child strategies. The codec prefixes each message with a byte that holds the child's index. */

@@ -10,7 +10,7 @@ import {
   type SyncProviderContext,
   wrongResult,
 } from '@smalti/core';
-import { type AnyStrategy, atOnce, type ChildMessage, type Machine } from './child.ts';
+import { type AnyStrategy, atOnce, type ChildMessage, type Machine, warnOfFailure } from './child.ts';
 import { childContext, tagOf } from './child-context.ts';
 
 type Context = SyncProviderContext<Machine, ChildMessage>;
@@ -84,7 +84,9 @@ export class AutoSyncProvider implements SyncProvider<Machine, ChildMessage> {
   completed(tag: string, outcome: Settled, outer: Context): void {
     const { child, own } = tagOf(tag);
     const cx = this.#contexts(outer)[child] as never;
-    atOnce(this.#strategies[child], 'completed', this.#providers[child]?.completed?.(own, outcome, cx));
+    const [strategy, provider] = [this.#strategies[child], this.#providers[child]];
+    if (provider?.completed === undefined) warnOfFailure(strategy, own, outcome, outer.logger);
+    else atOnce(strategy, 'completed', provider.completed(own, outcome, cx));
   }
 
   close(): void {

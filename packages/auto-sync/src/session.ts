@@ -12,7 +12,14 @@ import {
   type SyncSessionContext,
   wrongResult,
 } from '@smalti/core';
-import { type AnyStrategy, atOnce, type ChildMessage, type Machine } from './child.ts';
+import {
+  type AnyStrategy,
+  atOnce,
+  type ChildMessage,
+  type Machine,
+  reasonOf,
+  warnOfFailure,
+} from './child.ts';
 import { childContext, type Life, tagOf } from './child-context.ts';
 
 type Context = SyncSessionContext<Machine, ChildMessage>;
@@ -97,11 +104,12 @@ export class AutoSyncSession implements SyncSession<Machine, ChildMessage> {
       atOnce(strategy, 'buffer', session.buffer?.(position, count, bytes, cx));
   }
 
-  completed(tag: string, outcome: Settled, _: Context): void {
+  completed(tag: string, outcome: Settled, outer: Context): void {
     const { child, own } = tagOf(tag);
-    for (const way of this.#ways)
-      if (way.child === child)
-        atOnce(way.strategy, 'completed', way.session.completed?.(own, outcome, way.cx));
+    const way = this.#ways.find((each) => each.child === child);
+    if (way === undefined) return;
+    if (way.session.completed === undefined) warnOfFailure(way.strategy, own, outcome, outer.logger);
+    else atOnce(way.strategy, 'completed', way.session.completed(own, outcome, way.cx));
   }
 
   close(closeContext: SyncFarewell<ChildMessage>): void {
@@ -173,10 +181,6 @@ export class AutoSyncSession implements SyncSession<Machine, ChildMessage> {
   #exhausted(cause?: SmaltiError): SessionPoll {
     return { failed: new SmaltiError('CANNOT_SYNC', this.#failures.join('; '), { cause }) };
   }
-}
-
-function reasonOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
 
 /** A child whose `estimate` fails counts as one that cannot run, so that the others still can. */

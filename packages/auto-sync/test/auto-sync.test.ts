@@ -430,6 +430,19 @@ describe('a child that breaks its contract', () => {
     expect(() => providerWith(undefined as never)).toThrow('createProvider of odd returned undefined');
   });
 
+  it('is named if a task fails and it has no method completed', () => {
+    const { sync, cx, made } = session(
+      broken({ createProvider: () => ({}), createSession: () => ({ poll() {} }) }),
+    );
+    const warnings: string[] = [];
+    cx.logger.warn = (text) => void warnings.push(text);
+    for (const each of [made, sync.createProvider(cx as never)]) {
+      each.completed?.('0/fetch', { ok: true, value: 1 }, cx as never);
+      each.completed?.('0/fetch', { ok: false, error: new Error('planted') }, cx as never);
+    }
+    expect(warnings).toEqual(Array(2).fill('odd: the task fetch failed: planted'));
+  });
+
   it('is named if its codec is wrong', () => {
     const codec = world([broken({ messages: () => ({ encode: String, decode: rejecting }) })]).sync.messages(
       1,

@@ -203,8 +203,10 @@ export class HostedProvider {
   }
 
   #completed(tag: string, outcome: Settled): void {
-    if (!this.#has.has('completed')) return;
-    this.#call('completed', () => this.#provider.completed?.(tag, outcome, this.#cx));
+    if (this.#has.has('completed'))
+      this.#call('completed', () => this.#provider.completed?.(tag, outcome, this.#cx));
+    else if (!outcome.ok)
+      this.#note('start', `the task ${tag} of its provider failed: ${reasonOf(outcome.error)}`);
   }
 
   #capture(): CheckedSnapshot | null {

@@ -290,7 +290,12 @@ export class HostedSession {
   }
 
   #completed(tag: string, outcome: Settled): void {
-    this.#call('completed', (session, cx) => session.completed?.(tag, outcome, cx));
+    this.#call('completed', (session, cx) => {
+      if (outcome.ok || session.completed !== undefined) return session.completed?.(tag, outcome, cx);
+      const { name } = this.#codecs;
+      const text = `${name}: the task ${tag} of its session failed: ${reasonOf(outcome.error)}`;
+      this.#host.warnings.warn(`${name} session start`, text, { strategy: name });
+    });
   }
 
   #report(progress: SyncProgress): void {

@@ -24,6 +24,20 @@ describe('a background task', () => {
     return { world, sync, told };
   };
 
+  it('is logged if it rejects and the strategy has no method completed', async () => {
+    const start = (cx: Pick<ProviderCx, 'start'>): void => {
+      cx.start(async () => 1, 'good');
+      cx.start(() => Promise.reject(new Error('planted')), 'bad');
+    };
+    const world = new World([new Scripted('a', { createProvider: start, createSession: start })]);
+    world.open();
+    await world.run();
+    expect(world.texts('warn').toSorted()).toEqual([
+      'a: the task bad of its provider failed: planted',
+      'a: the task bad of its session failed: planted',
+    ]);
+  });
+
   it('is delivered in the order in which it settles, and causes a poll', async () => {
     const { world, sync, told } = setup();
     await world.run();
