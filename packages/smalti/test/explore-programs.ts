@@ -113,7 +113,7 @@ export const LOCK_STYLES: readonly LockStyle[] = [
   { on: 'clients', by: 'acquire', sleep: 'cluster', checksSignal: true, ttlMs: 2_000 },
   { on: 'nodes', by: 'acquire', sleep: 'cluster', rounds: 1 },
   { on: 'nodes', by: 'run', checksSignal: true, ttlMs: 500, rounds: 3, faultsMs: 5_000 },
-  { on: 'clients', by: 'run', rounds: 1, ttlMs: 60_000 },
+  { on: 'clients', by: 'run', rounds: 3, ttlMs: 60_000, faultsMs: 180_000 },
   { on: 'nodes', by: 'elect', checksSignal: true },
   { on: 'clients', by: 'elect', sleep: 'cluster', restMs: 5_000 },
   { on: 'connect', by: 'run', checksSignal: true },
