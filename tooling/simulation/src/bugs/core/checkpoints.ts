@@ -34,8 +34,8 @@ export const CHECKPOINTS: readonly Bug[] = [
       what: 'H39: An install replaces everything but the state of the machine',
       seed: 4,
       file: 'packages/raft/src/machine/applier.ts',
-      find: '      machine.installSnapshot(snapshot);',
-      replace: '      if (this.#at.index === 0) machine.installSnapshot(snapshot);',
+      find: '      installChecked(machine,',
+      replace: '      if (this.#at.index > 0) snapshot.release();\n      else installChecked(machine,',
     },
   }),
   ...foundBy(simulate, /^a majority has reported each agreed root:/, {
