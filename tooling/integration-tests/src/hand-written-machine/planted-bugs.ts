@@ -8,7 +8,7 @@ export const BUGS: readonly Bug[] = [
     {
       'lossy-install-accepted': {
         what: 'A node serves a state from which the install has dropped items',
-        marks: { 'item-count': 'true' },
+        marks: { 'item-count': 'null' },
       },
       'promise-taken-for-done': {
         what: 'A node goes on while the promise of installSnapshot is pending',
