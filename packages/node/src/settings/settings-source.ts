@@ -30,6 +30,8 @@ interface Given {
 export class SettingsSource implements SettingsOrigin {
   readonly origin: 'flags' | 'options';
   readonly #find: (setting: Setting) => Given | undefined;
+  /** Each setting is checked once, because a check can create a plugin. */
+  readonly #values = new Map<SettingKey, unknown>();
 
   private constructor(origin: 'flags' | 'options', find: (setting: Setting) => Given | undefined) {
     this.origin = origin;
@@ -76,10 +78,13 @@ export class SettingsSource implements SettingsOrigin {
 
   /** @throws UsageError. */
   get<Key extends SettingKey>(key: Key): SettingValues[Key] {
-    const setting: Setting = SETTINGS[key];
-    const given = this.#find(setting);
-    const type = (this.origin === 'options' ? setting.optionType : undefined) ?? setting.type;
-    return (given === undefined ? setting.default : this.#parse(given, type, setting)) as SettingValues[Key];
+    if (!this.#values.has(key)) {
+      const setting: Setting = SETTINGS[key];
+      const given = this.#find(setting);
+      const type = (this.origin === 'options' ? setting.optionType : undefined) ?? setting.type;
+      this.#values.set(key, given === undefined ? setting.default : this.#parse(given, type, setting));
+    }
+    return this.#values.get(key) as SettingValues[Key];
   }
 
   /** @throws UsageError with `advice` if the setting was not given. */

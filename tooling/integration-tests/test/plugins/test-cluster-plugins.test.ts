@@ -51,10 +51,10 @@ it('gives each process of explore an instance of its own', async () => {
     return counted({ count: 0 });
   };
   await explore({ seeds: 1, plugins: { strategies: [create] } }, async ({ cluster, injectFaults }) => {
-    await injectFaults(100);
-    const before = instances;
+    expect(instances).toBe(3);
     await cluster.restart('n1');
-    expect(instances).toBeGreaterThan(before);
+    expect(instances).toBe(4);
+    await injectFaults(100);
   });
 });
 
