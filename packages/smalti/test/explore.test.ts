@@ -1,7 +1,7 @@
 import { THOROUGH } from '@smalti/config/thorough';
-import { expect, it } from 'vitest';
-import { defineMachine, mapOf } from '../src/index.ts';
-import { type Exploration, ExploreError, explore } from '../src/testing.ts';
+import { describe, expect, it } from 'vitest';
+import { defineMachine, mapOf, type Smalti } from '../src/index.ts';
+import { type Exploration, ExploreError, explore, type WorkerContext } from '../src/testing.ts';
 import * as programs from './explore-programs.ts';
 
 const ORDERS = ['a', 'b', 'c', 'd'];
@@ -120,6 +120,77 @@ it('crashes, restarts, pauses and cuts off the clients of workers, and leaves ot
   for (const kind of [/w\d crashes/, /w\d restarts/, /w\d is paused/, /w\d resumes/, /cuts off w\d/])
     expect(timeline).toContainEqual(expect.stringMatching(kind));
   expect(timeline.filter((line) => /c1(?! logs)/.test(line))).toEqual([]);
+});
+
+it('starts a worker once on a client that is still connecting', async () => {
+  const started: string[] = [];
+  await explore({ seeds: 1, nodes: 1 }, async ({ cluster, onEachClient, injectFaults }) => {
+    onEachClient(() => {});
+    await cluster.advance(0);
+    onEachClient((_, { id }) => started.push(id));
+    await cluster.advance(100);
+    expect(started).toEqual(['w1', 'w2', 'w3']);
+    await injectFaults(1);
+  });
+});
+
+it('ends its faults if the scenario restarts a node at the moment that it resumes', async () => {
+  const { message } = await failureOf(
+    explore({ seeds: [4], nodes: 1, timeoutMs: 10_000 }, async ({ cluster, injectFaults }) => {
+      const faults = injectFaults(100);
+      // The second timer fires after the one that ends the faults.
+      await cluster.sleep(99);
+      await cluster.sleep(1);
+      await cluster.restart('n1');
+      await faults;
+      throw new Error('done');
+    }),
+  );
+  expect(message).toMatch(/failed: done[\s\S]*n1 resumes\n.*n1 restarts/);
+});
+
+describe('a pause of a holder that outlasts the period of faults', () => {
+  /** Fails the first seed that pauses the only holder in its work, with a message that shows whether the work has ended. */
+  const failureWith = (
+    work: (node: Smalti, sleep: WorkerContext['sleep']) => Promise<unknown>,
+    timeoutMs?: number,
+  ) =>
+    failureOf(
+      explore(
+        { seeds: 5, nodes: 1, ...(timeoutMs && { timeoutMs }) },
+        async ({ cluster, onEachNode, injectFaults }) => {
+          const began = cluster.now;
+          const faults = injectFaults(100);
+          let hasEnded = false;
+          onEachNode((node, { sleep }) =>
+            node
+              .lock('report', { ttlMs: 2_000 })
+              .run(async () => {
+                await work(node, sleep);
+                hasEnded = true;
+              })
+              .catch(() => {}),
+          );
+          await faults;
+          if (cluster.now - began > 7_000) throw new Error(hasEnded ? 'work ended' : 'work pending');
+        },
+      ),
+    );
+
+  it('lets the holder catch up before injectFaults resolves', async () => {
+    expect((await failureWith((_, sleep) => sleep(50))).message).toContain('failed: work ended');
+  });
+
+  it('does not count toward timeoutMs', async () => {
+    expect((await failureWith((_, sleep) => sleep(50), 5_000)).message).toContain('failed: work ');
+  });
+
+  it('can begin when a node iterates over a collection', async () => {
+    const { message } = await failureWith((node) =>
+      node.map('rows').entries()[Symbol.asyncIterator]().next(),
+    );
+    expect(message).toContain('n1 is paused while it holds lock report');
+  });
 });
 
 it('keeps its faults from moving a healthy job to the dead-letter queue', async () => {

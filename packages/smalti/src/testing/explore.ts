@@ -1,7 +1,7 @@
 import { checkOptions, type LogFields, type OptionNames, SmaltiError } from '@smalti/core';
 import type { MachineDefinition } from '@smalti/machine';
 import type { HandWrittenMachine } from '@smalti/node';
-import type { SimRandom } from '@smalti/simulator';
+import type { SimProcess, SimRandom } from '@smalti/simulator';
 import type { DefinedMember, MachineMember } from '../machine-member.ts';
 import type { Smalti } from '../smalti.ts';
 import { CLUSTER_INTERNALS, type ClusterInternals } from './cluster-internals.ts';
@@ -21,7 +21,7 @@ export interface ExploreOptions extends Omit<TestClusterOptions, 'seed' | 'logge
   readonly clients?: number;
   /** The wall clock at the start. Default: 1 January 2030, so that a seed replays on any day. */
   readonly now?: number | Date;
-  /** A seed fails if its scenario takes more than this many virtual milliseconds. Default: one hour. */
+  /** A seed fails if its scenario takes more than this many virtual milliseconds, plus the time by which pauses prolong `injectFaults`. Default: one hour. */
   readonly timeoutMs?: number;
 }
 
@@ -157,6 +157,10 @@ class SeedRun {
   readonly #nodeWorkers: Worker[] = [];
   readonly #clientWorkers: Worker[] = [];
   #fail: (error: unknown) => void = () => {};
+  /** The processes whose start has completed. Any other process gets its workers when it does. */
+  readonly #attached = new WeakSet<SimProcess>();
+  /** The time by which pauses have prolonged the periods of faults, and which the timeout has yet to wait for. */
+  #overrunMs = 0;
   #hasEnded = false;
 
   constructor(seed: number, cluster: TestCluster<unknown>, clients: number, isKeyspace: boolean) {
@@ -198,7 +202,12 @@ class SeedRun {
     const outcome = new Promise((resolve, reject) => {
       this.#fail = reject;
       const text = `the scenario timed out after ${timeoutMs} ms of virtual time. Raise timeoutMs, or check whether it waits for real I/O, or for a call on a node that has crashed`;
-      time.setTimer(timeoutMs, () => reject(new Error(text)));
+      const expire = (): void => {
+        if (this.#overrunMs > 0) time.setTimer(this.#overrunMs, expire);
+        else reject(new Error(text));
+        this.#overrunMs = 0;
+      };
+      time.setTimer(timeoutMs, expire);
       (async () => await scenario(exploration))().then(resolve, reject);
     });
     try {
@@ -230,9 +239,14 @@ class SeedRun {
       restart: ({ id }) =>
         workerIds.has(id) ? this.#connectWorker(id) : this.#cluster.restart(id).catch(this.#fail),
       note: (text) => this.timeline.event(text),
+      onOverrun: (overrunMs) => {
+        this.#overrunMs += overrunMs;
+      },
     });
     await this.#steps.faults.run(ms);
     this.#steps.faults = null;
+    // The last pauses end here. A holder must make its stale write before the scenario checks for one.
+    await this.#cluster.advance(0);
     await this.#cluster.leader();
     this.timeline.event('the faults are over');
   }
@@ -272,6 +286,7 @@ class SeedRun {
       if (started.has(client)) this.timeline.event(`${client.id} restarts`);
       started.add(client);
       this.#steps.attachClient(client);
+      this.#attached.add(client.host.process);
       if (workerIds.has(client.id)) for (const start of this.#clientWorkers) this.#startWorker(client, start);
       return api;
     };
@@ -283,6 +298,7 @@ class SeedRun {
     if (node.process === null) return;
     const { group } = node.process.member;
     this.#steps.attachNode(node);
+    this.#attached.add(node.host.process);
     const noteElections = async (): Promise<void> => {
       for await (const role of group.when.roles())
         if (role === 'leader') this.timeline.event(`${node.id} leads`);
@@ -292,8 +308,8 @@ class SeedRun {
   }
 
   #startWorker({ id, process, host }: Host, start: Worker): void {
-    if (process === null) return;
     const owner = host.process;
+    if (process === null || !this.#attached.has(owner)) return;
     const context: WorkerContext = {
       id,
       sleep: (ms) => this.#steps.workerSleep(owner, ms),

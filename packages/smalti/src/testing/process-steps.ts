@@ -32,6 +32,8 @@ export class ProcessSteps {
     const resultOf = (placed: unknown) => (placed as Placed).result;
     calls.execute = (...args) => this.#write(node, process, args[0], () => execute(...args), resultOf);
     calls.query = (...args) => this.#step(process, () => query(...args));
+    const read = calls.read.bind(calls);
+    calls.read = ((...args) => this.#step(process, () => read(...args))) as typeof calls.read;
   }
 
   /** Intercepts the calls of the client's current process. */

@@ -38,6 +38,8 @@ interface FaultDeps {
   /** Starts the host's process and its workers. */
   readonly restart: (host: Host) => Promise<unknown>;
   readonly note: (text: string) => void;
+  /** Called when the pause of a holder makes the period `ms` longer. */
+  readonly onOverrun: (ms: number) => void;
 }
 
 /**
@@ -58,6 +60,8 @@ export class RandomFaults {
   /** At most one holder of each kind is paused at a time, so that others are left to take over. */
   readonly #pausedKinds = new Set<Lease['kind']>();
   #end = 0;
+  /** How long the pauses of holders last after `#end`. */
+  #overrunMs = 0;
   #isSplit = false;
   #isOver = false;
 
@@ -98,6 +102,9 @@ export class RandomFaults {
     this.#holderPauseChances.set(subject, chance);
     if (!random.chance(chance) || !this.#mayInject) return;
     const ms = Math.min(durationMs + this.#draw(TAKEOVER_MS), this.#end + MAX_OVERRUN_MS - time.now);
+    const addedMs = Math.max(0, time.now + ms - this.#end - this.#overrunMs);
+    this.#overrunMs += addedMs;
+    this.#deps.onOverrun(addedMs);
     const resume = this.#pause(process, ` while it holds ${subject}`);
     this.#pausedKinds.add(kind);
     this.#repaired.push(
@@ -168,7 +175,6 @@ export class RandomFaults {
     return async () => {
       if (time.isPaused(process)) note(`${process.node} resumes`);
       time.resume(process);
-      await time.whenResumed(process, async () => {});
     };
   }
 
