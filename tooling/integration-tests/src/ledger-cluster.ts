@@ -47,10 +47,11 @@ export class LedgerCluster extends SimCluster<number, void, number, LedgerMachin
     this.tap.listen((sent) => this.#count(sent));
   }
 
-  #count({ to, body }: Sent): void {
+  #count({ from, to, body }: Sent): void {
     if (body.type !== 'sync') return;
     const message = codec.decode(body.bytes);
-    if (message.type !== 'run') return;
+    // A run that is cut off cannot be read, and an error here would count as one of the transport.
+    if (message.type !== 'run' || this.liars.get(from)?.lie === 'cut off') return;
     this.served.set(to, (this.served.get(to) ?? 0) + readFrames(message.frames).length);
   }
 
