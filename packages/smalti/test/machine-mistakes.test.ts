@@ -110,6 +110,10 @@ describe('a follower that catches up by a checkpoint', () => {
     await expect((await cluster.restart(follower)).query(null)).rejects.toMatchObject(
       failure('MACHINE_FAILED', text),
     );
+    expect(cluster.node(follower).group.status()).toMatchObject({
+      machineFailure: { skippable: false },
+      trouble: expect.stringContaining(text),
+    });
     expect(await cluster.node(leader).query(null)).toBe(3);
   });
 });

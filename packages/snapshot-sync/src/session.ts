@@ -111,7 +111,9 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
     if (!mustInstall && (anchor === null || snapshots === null || anchor.at.index <= cx.verified.index)) {
       this.#beginTail(cx);
     } else if (snapshots === null) {
-      this.#fail('a checkpoint must be installed, but this node keeps none');
+      this.#fail(
+        'a checkpoint must be installed, but this node keeps none, or has a durable log and a checkpoint store that is not durable',
+      );
     } else if (anchor !== null) {
       this.#missingParts = new MissingParts(this.#settings, anchor, snapshots, cx);
     } else if (cx.clock.now() - this.#began >= this.#settings.fetchTimeoutMs) {

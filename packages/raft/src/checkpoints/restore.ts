@@ -5,6 +5,7 @@ import {
   type GroupLog,
   itemSource,
   type Manifest,
+  membersOf,
   SmaltiError,
   type SnapshotStore,
   StateSection,
@@ -13,6 +14,7 @@ import {
   type Term,
 } from '@smalti/core';
 import { call, run, type Steps } from '@smalti/core/steps';
+import { configurationOf } from '../engine/log.ts';
 import { type GenesisEntry, openGenesisEntry } from '../founding/bootstrap.ts';
 import { CheckpointReader } from './checkpoint-reader.ts';
 import { genesisEntrySteps, type LoadDeps, type Loaded, loadSteps } from './load.ts';
@@ -177,9 +179,22 @@ function* needsState(deps: RestoreDeps, damage: SmaltiError | null): Steps<Resto
   }
   const strange = foreignClusterError(deps.log, anchorOf(newest), genesisEntry);
   if (strange !== null) throw strange;
+  if (isOnlyMember(deps.log)) {
+    const text = `the log starts after ${showCursor(deps.log.base)}, no checkpoint of the earlier entries is readable, and the group has no other member that could supply one: restore a backup (${damage?.message ?? 'the checkpoints are too old'})`;
+    throw new SmaltiError('STORAGE_CORRUPT', text, { cause: damage });
+  }
   const text = `no checkpoint is readable from which to replay the log, which starts after ${showCursor(deps.log.base)}`;
   const why = damage ?? new SmaltiError('STORAGE_CORRUPT', text);
   return { type: 'needs-state', genesisEntry, anchor: anchorOf(newest), why };
+}
+
+/** The last configuration may not be committed, so the earlier ones in the log count too. */
+function isOnlyMember({ configurations, hardState }: GroupLog): boolean {
+  const committed = configurations.findLastIndex(({ index }) => index <= hardState.commit);
+  return configurations.slice(Math.max(committed, 0)).every((entry) => {
+    const configuration = configurationOf(entry);
+    return configuration !== null && membersOf(configuration).length === 1;
+  });
 }
 
 /**

@@ -162,9 +162,13 @@ export class Applier {
     this.#stopped = true;
   }
 
-  /** Stops applying because of an error that no entry has caused. Only the first failure is reported. */
-  fail(error: unknown, at = this.#at): void {
+  /**
+   * Stops applying. Only the first failure counts, so a command does not become skippable after a failed `beginBatch` or `endBatch`.
+   * @param command the entry whose command has caused the error.
+   */
+  fail(error: unknown, at = this.#at, command: EntryName | null = null): void {
     if (this.#stopped) return;
+    this.#failure = { at, command };
     this.stop();
     this.#deps.failed(error, at);
   }
@@ -479,10 +483,7 @@ export class Applier {
   }
 
   #fail(error: unknown, entry: Entry, command: EntryName | null = null): boolean {
-    const at = { index: entry.index, term: entry.term };
-    // After a failed `beginBatch` or `endBatch`, the entry is not at fault, and its command must not become skippable.
-    if (!this.#stopped) this.#failure = { at, command };
-    this.fail(error, at);
+    this.fail(error, { index: entry.index, term: entry.term }, command);
     return false;
   }
 }

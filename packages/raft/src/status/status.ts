@@ -145,12 +145,14 @@ function failureText(
   const text = `the state machine failed${where}: this node ${rest}`;
   if (failure?.skippedBy != null)
     return `${text}; entry ${failure.skippedBy.index} skips that entry: start this node again to resume`;
-  if (failure !== null && failure.at.index <= log.base.index)
-    return `${text}; its log now starts after that entry: start this node again to resume from a checkpoint`;
   const cause = health.machineCause;
   // If no command caused the failure, the cause is Smalti's own error. Its message explains whether the node needs an upgrade or a
   // restart.
-  return failure?.skippable === false && cause instanceof SmaltiError ? `${text}: ${cause.message}` : text;
+  const reasoned =
+    failure?.skippable === false && cause instanceof SmaltiError ? `${text}: ${cause.message}` : text;
+  return failure !== null && failure.at.index <= log.base.index
+    ? `${reasoned}; its log now starts after that entry: start this node again to resume from a checkpoint`
+    : reasoned;
 }
 
 /** @param now the monotonic time. */

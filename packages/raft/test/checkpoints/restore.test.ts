@@ -31,7 +31,7 @@ const VOTED: HardState = { term: 7 as Term, vote: 'n1@x' as MemberKey, commit: 1
 /** A scripted list of entries, a store with two checkpoints of that script, and a log that holds all the entries. */
 class World {
   readonly sim = new Simulation();
-  readonly script = new Script(simHasher);
+  readonly script: Script;
   readonly ports = this.sim.node('n').ports;
   readonly store = new PartStore(this.ports.scheduler);
   readonly machine = new ListMachine();
@@ -42,8 +42,12 @@ class World {
   /** The state as it was at each checkpoint marker entry. */
   readonly states: Applying[] = [];
 
-  static async make(): Promise<World> {
-    const world = new World();
+  constructor(ids: string[]) {
+    this.script = new Script(simHasher, 1, ids);
+  }
+
+  static async make(ids = ['n1', 'n2']): Promise<World> {
+    const world = new World(ids);
     const { script, sim, store } = world;
     for (let mark = 0; mark < 2; mark++) {
       for (let i = 0; i < 300; i++) script.say(`${mark} ${i}`, 1 + (i % 11));
@@ -265,6 +269,14 @@ describe('a restart', () => {
     world.damage(0);
     expect(world.restore()).toEqual({ type: 'log' });
     expect(world.store.list).toEqual([]);
+  });
+
+  it('with a compacted log and no state fails if no other member could supply one', async () => {
+    const world = await World.make(['n1']);
+    world.sim.call<void>((done) => world.log.prunePrefix(400 as Index, done));
+    world.damage(1);
+    const message = expect.stringMatching(/no other member .* restore a backup .*is damaged/);
+    expect(() => world.restore()).toThrow(expect.objectContaining({ code: 'STORAGE_CORRUPT', message }));
   });
 
   it('with a compacted log and no state knows its group and which checkpoint to install', async () => {

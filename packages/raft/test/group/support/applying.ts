@@ -43,14 +43,12 @@ export const CLUSTER = 'c'.repeat(32) as ClusterId;
 export const GROUP = 'e'.repeat(64) as GroupId;
 
 /** Entry 1 of a cluster of one node. */
-export function birthOf(hasher: Hasher, machineVersion = 1): GenesisEntry {
-  const member = {
-    id: 'n1' as PeerId,
-    incarnation: toIncarnation('1'.repeat(32)),
-    address: 'n1',
-    preference: 'normal',
-  } as const;
-  const configuration = { voters: [member], outgoing: [], learners: [] };
+export function birthOf(hasher: Hasher, machineVersion = 1, ids = ['n1']): GenesisEntry {
+  const incarnation = toIncarnation('1'.repeat(32));
+  const voters = ids.map(
+    (id) => ({ id: id as PeerId, incarnation, address: id, preference: 'normal' }) as const,
+  );
+  const configuration = { voters, outgoing: [], learners: [] };
   const payload = encodeGenesis({ cluster: CLUSTER, group: GROUP, configuration, machineVersion });
   const draft = { kind: EntryKind.genesis, payload };
   const [entry] = new Framer(CLUSTER, hasher).seal([draft], 1 as Index, 1 as Term, 1_000);
@@ -71,8 +69,8 @@ export class Script {
   readonly #next = new Map<number, number>();
 
   /** @param machineVersion the machine version at bootstrap. */
-  constructor(hasher: Hasher, machineVersion = 1) {
-    this.born = birthOf(hasher, machineVersion);
+  constructor(hasher: Hasher, machineVersion = 1, ids = ['n1']) {
+    this.born = birthOf(hasher, machineVersion, ids);
     this.entries = [this.born.entry];
   }
 
