@@ -111,7 +111,9 @@ describe('a program that changes its state machine', () => {
     const node = new Restarted();
     await node.count([replay]);
     expect(await node.count([replay], { machine: otherMachine() })).toBe(1);
-    expect(node.warnings).toEqual([expect.stringContaining(`the store holds group ${node.groups[0]}`)]);
+    // On a busy machine, the leader also warns of its event loop.
+    const warnings = node.warnings.filter((text) => text.includes('the store holds group'));
+    expect(warnings).toEqual([expect.stringContaining(`the store holds group ${node.groups[0]}`)]);
   });
 
   it('cannot replay the old log by naming its group', async () => {
