@@ -58,8 +58,8 @@ describe('a report', () => {
     const seen: CaseReport[] = [];
     const { descriptor: plugin } = shelves().create();
     const report = await reportOf(cases, { plugin, clock: clock(), onCase: (each) => seen.push(each) });
-    expect(report).toMatchObject({ format: 1, suite: 'state-machine', plugin, failed: 1, skipped: 4 });
-    expect(report.passed).toBe(cases.length - 5);
+    expect(report).toMatchObject({ format: 1, suite: 'state-machine', plugin, failed: 1, skipped: 5 });
+    expect(report.passed).toBe(cases.length - 6);
     expect(report.cases).toEqual(seen);
     expect(report.cases.map(({ id }) => id)).toEqual(cases.map(({ id }) => id));
     expect(report.cases.find(({ outcome }) => outcome === 'failed')).toMatchObject({
@@ -68,8 +68,8 @@ describe('a report', () => {
       ms: 7,
     });
     expect(report.cases.find(({ outcome }) => outcome === 'skipped')).toMatchObject({
-      id: 'state-machine/deadlines',
-      missing: ['time'],
+      id: 'state-machine/group-commit',
+      missing: ['group-commit'],
       error: null,
       ms: null,
     });
