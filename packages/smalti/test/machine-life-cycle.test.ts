@@ -212,7 +212,7 @@ describe.runIf(THOROUGH)('the offline commands', () => {
     const adminToken = 'the-admin-token-of-this-test';
     const member = await openSmalti({ data, machine: names, http: '127.0.0.1:0', adminToken, logger });
     await member.execute('a');
-    const response = await fetch(`http://${member.servers.http}/backup`, {
+    const response = await fetch(`http://${member.servers.http}/admin/backup`, {
       headers: { authorization: `Bearer ${adminToken}` },
     });
     writeFileSync(backup, Buffer.from(await response.arrayBuffer()));
