@@ -24,7 +24,7 @@ const RULE =
 const used = new WeakSet<object>();
 const declarations = new WeakMap<MachineFactory, Promise<DeclaredMachine>>();
 
-/** What a command needs to know of a state machine that it does not run. */
+/** The name, signature and versions of a state machine, for a command that does not run it. */
 export interface DeclaredMachine extends Pick<MachineOpener, 'signature' | 'version' | 'oldestVersion'> {
   readonly name: string;
 }

@@ -25,7 +25,7 @@ export interface ExploreOptions extends Omit<TestClusterOptions, 'seed' | 'logge
   readonly timeoutMs?: number;
 }
 
-/** What a worker gets besides its node or client. */
+/** The second argument of a worker, after its node or client. */
 export interface WorkerContext {
   /** The name of the node or client. */
   readonly id: string;

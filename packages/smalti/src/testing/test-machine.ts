@@ -28,7 +28,7 @@ export class TestMachine {
     return this.#current;
   }
 
-  /** Takes over the machine of a new process. Whoever closes that machine, the simulation then waits. */
+  /** Takes over the machine of a new process. The simulation waits for its `close`, also if the group calls it. */
   track(machine: AnyCheckedMachine): void {
     this.#current = machine;
     if (typeof machine.inner.close !== 'function') return;

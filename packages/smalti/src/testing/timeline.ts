@@ -5,7 +5,7 @@ const MAX_SHOWN_LINES = 200;
 /** Of a longer timeline, the message shows this many routine lines on each side of an event. */
 const CONTEXT_LINES = 4;
 
-/** What has happened in one run of `explore`, with the virtual time since its start. */
+/** The events of one run of `explore`, with the virtual time since its start. */
 export class Timeline {
   readonly lines: string[] = [];
   /** The positions of the lines that `event` has added. */
