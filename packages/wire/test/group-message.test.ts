@@ -239,6 +239,13 @@ describe('group messages', () => {
     expect(plain(decodeMessage(Buffer.from(hex, 'hex')).body)).toEqual(plain(body));
   });
 
+  it('report a failed checkpoint in an optional field', () => {
+    const body = { ...EXAMPLES['checkpoint-report'], cut: null, wanted: 0, failed: null, gaveUp: 700 };
+    const hex = '0defbeaddec201071801200250bc05';
+    expect(Buffer.from(encode(0xdeadbeef, body)).toString('hex')).toBe(hex);
+    expect(decodeMessage(Buffer.from(hex, 'hex')).body).toEqual(body);
+  });
+
   it('of sync strategies encode to the same bytes with and without copying', () => {
     for (const [cluster, length] of [
       [0, 1],

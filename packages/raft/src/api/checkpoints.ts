@@ -43,7 +43,7 @@ export interface DivergedStateSaver {
 export type CheckpointNews =
   /** A majority computed the same root hash. */
   | { readonly stage: 'agreed'; readonly marker: Cursor; readonly root: PartName }
-  /** An alarm: no majority has the same root hash, or too few members reported in time. */
+  /** An alarm: no majority has the same root hash, or too few members completed the checkpoint. */
   | { readonly stage: 'disputed' | 'abandoned'; readonly marker: Cursor }
   /** An alarm: this node's state differs from the majority's. The node rejects calls until it is repaired. */
   | { readonly stage: 'diverged'; readonly marker: Cursor; readonly root: PartName; readonly own: PartName }

@@ -28,6 +28,8 @@ type AgreementContext = Pick<GroupContext, 'consensus' | 'applied' | 'propose'>;
 
 /** The delay before a refused proposal is retried. */
 const RETRY_DELAY_MS = 100;
+/** The first pause after a checkpoint that failed on too many voters. It doubles with each further failure, up to `abandonMs`. */
+const FIRST_BACKOFF_MS = 1_000;
 
 /**
  * The leader's side of checkpoint agreement: it writes checkpoint marker entries when they are due, counts the members' reports and
@@ -56,6 +58,8 @@ export class Agreement {
     readonly progress: Map<MemberKey, number>;
   } | null = null;
   #wroteAt: number | null = null;
+  /** The pause before the next checkpoint marker entry. It keeps a snapshot that always fails from being read without a break. */
+  #backoff: { readonly ms: number; readonly until: number } | null = null;
 
   constructor(
     rules: AgreementRules,
@@ -95,8 +99,18 @@ export class Agreement {
     // not be repaired to that state.
     if (this.#skipsAcross(marker)) return this.#close({ verdict: 'abandoned', marker });
     const verdict = verdictOf(open.configuration, this.#reports.of(marker));
+    if (verdict.type !== 'pending') this.#backoff = null;
     if (verdict.type === 'agreed') return this.#close({ verdict: 'agreed', marker, root: verdict.root });
     if (verdict.type === 'disputed') return this.#close({ verdict: 'disputed', marker });
+    if (quorumIsLost(open.configuration, (key) => this.#reportsNoRoot(key, marker))) {
+      const waitMs = this.#close({ verdict: 'abandoned', marker });
+      const ms = Math.min(
+        this.#backoff === null ? FIRST_BACKOFF_MS : 2 * this.#backoff.ms,
+        this.#rules.abandonMs,
+      );
+      if (this.#written !== null) this.#backoff = { ms, until: now + ms };
+      return waitMs;
+    }
     if (this.#known?.index !== marker || this.#known.term !== term) {
       this.#known = { index: marker, term, since: now, progress: new Map() };
     }
@@ -112,11 +126,18 @@ export class Agreement {
     return leftMs > 0 ? leftMs : this.#close({ verdict: 'abandoned', marker });
   }
 
+  /** Returns true if the voter will report no root hash for the marker. A voter that has disconnected may restart and succeed. */
+  #reportsNoRoot(voter: MemberKey, marker: Index): boolean {
+    const report = this.#reports.present(voter);
+    return report !== null && (report.gaveUp === marker || report.format === 0);
+  }
+
   #close(outcome: CheckpointOutcome): number {
     return this.#write({ kind: EntryKind.outcome, payload: encodeOutcome(outcome) });
   }
 
   #mark(now: number): number {
+    if (this.#backoff !== null && now < this.#backoff.until) return this.#backoff.until - now;
     const { markerIndex, markerTime, newsAt, bytes, entries, configuration } = this.#checkpointsInLog();
     const leftMs = markerIn(this.#rules, {
       markerIndex,

@@ -30,7 +30,7 @@ import type { SkipsInLog } from '../machine/skips-in-log.ts';
 import { Agreement } from './agreement.ts';
 import type { Captured } from './capture.ts';
 import { CheckpointWaiters } from './checkpoint-waiters.ts';
-import { type CheckpointStart, CheckpointsInLog } from './checkpoints-in-log.ts';
+import { type CheckpointStart, CheckpointsInLog, type OpenMarker } from './checkpoints-in-log.ts';
 import { Cutting } from './cutting.ts';
 import { KeptCheckpoints } from './kept-checkpoints.ts';
 import { Pruner } from './pruner.ts';
@@ -65,6 +65,12 @@ export interface CheckpointerDeps {
   emit(news: CheckpointNews): void;
 }
 
+const NO_AGREEMENT = {
+  disputed: 'the replicas did not agree on it',
+  abandoned:
+    'too few voters completed it, or a command before it was skipped. Check that the voters are running, and read their logs',
+};
+
 /** Manages a group's checkpoints on one node. It records entries as they are applied, and acts at the end of the event loop turn. */
 export class Checkpointer {
   readonly #deps: CheckpointerDeps;
@@ -80,6 +86,8 @@ export class Checkpointer {
   #own: Anchor | null = null;
   /** The manifest of the last checkpoint that this process computed. */
   #computed: Manifest | null = null;
+  /** The open checkpoint marker at the time when this node's checkpoint for it failed. */
+  #gaveUpOn: OpenMarker | null = null;
   #timer: Timer | null = null;
   #timerAt = Number.POSITIVE_INFINITY;
   #closed = false;
@@ -112,7 +120,7 @@ export class Checkpointer {
       },
       gaveUp: (at, why) => {
         context.note('warn', `the state at ${at.index} is not kept as a checkpoint: ${why}`);
-        this.#waiters.failed(at.index, why);
+        this.#gaveUp(at, why);
       },
     });
     this.#unsaved = new UnsavedStates(options.saver, store, () => {
@@ -163,23 +171,31 @@ export class Checkpointer {
   #marker(entry: Entry): void {
     const at = { index: entry.index, term: entry.term };
     let marker: Marker | null = null;
-    let captured: Captured | null = null;
+    let captured: Captured;
     try {
       marker = decodeMarker(payloadOf(entry));
       captured = this.#deps.capture(marker, entry);
     } catch (error) {
       const why = `${marker === null ? '' : 'cannot take a snapshot of the state machine: '}${(error as Error).message}`;
       this.#note(`skipping the checkpoint at entry ${at.index}: ${why}`);
-      this.#waiters.failed(at.index, why);
+      this.#checkpointsInLog.marker(marker, at);
+      this.#gaveUp(at, why);
+      return;
     }
     this.#checkpointsInLog.marker(marker, at);
-    if (captured === null) return;
     // A stored, agreed checkpoint need not be computed again. A stored checkpoint that is not agreed is recomputed, because an earlier
     // process may have built it from a wrong state that has since been repaired.
     const root = this.#kept.agreedAt(at);
     if (root !== null) this.#own = { at, root };
     if (root !== null || this.#quarantine.why !== null || this.#closed) captured.release();
     else this.#cutting.take(captured);
+  }
+
+  #gaveUp(at: Cursor, why: string): void {
+    const { open } = this.#checkpointsInLog;
+    if (open !== null && sameCursor(open.at, at)) this.#gaveUpOn = open;
+    this.#waiters.failed(at.index, why);
+    this.#deps.context.wake();
   }
 
   #outcome(entry: Entry): void {
@@ -203,10 +219,11 @@ export class Checkpointer {
       return;
     }
     this.#deps.emit({ stage: verdict, marker: at });
-    this.#note(`the checkpoint at ${at.index} was ${verdict}: the replicas did not agree on it`);
+    const why = `was ${verdict}: ${NO_AGREEMENT[verdict]}`;
+    this.#note(`the checkpoint at ${at.index} ${why}`);
     this.#cutting.drop(at);
     this.#kept.forget(at);
-    this.#waiters.failed(at.index, `it was ${verdict}`);
+    this.#waiters.failed(at.index, `it ${why}`);
   }
 
   /**
@@ -382,11 +399,14 @@ export class Checkpointer {
     const { wanted } = this.#waiters;
     const { progress } = this.#cutting;
     const isCutting = open !== null && progress !== null && sameCursor(progress.at, open.at);
+    // A quarantined node applies the checkpoint marker entry again after its repair, and may then succeed.
+    const gaveUp = open !== null && open === this.#gaveUpOn && this.#quarantine.why === null;
     return {
       cut: cut ? { marker: own.at.index, root: own.root } : null,
       format: CHECKPOINT_VERSION,
       wanted: wanted > markerIndex ? wanted : (0 as Index),
       ...(isCutting ? { progress: progress.bytes } : {}),
+      ...(gaveUp ? { gaveUp: open.at.index } : {}),
       ...this.#deps.about(),
     };
   }

@@ -10,6 +10,7 @@ function isSame(a: CheckpointReport | null, b: CheckpointReport): boolean {
     a.format === b.format &&
     a.machine === b.machine &&
     a.wanted === b.wanted &&
+    a.gaveUp === b.gaveUp &&
     (a.progress === undefined) === (b.progress === undefined) &&
     isSameFailure(a.failed, b.failed)
   );
@@ -71,7 +72,8 @@ export class Reports {
     this.#to = leader;
     this.#term = term;
     if (leader === null) return Number.POSITIVE_INFINITY;
-    const lasts = report.cut !== null || report.wanted > 0 || report.progress !== undefined;
+    const lasts =
+      report.cut !== null || report.wanted > 0 || (report.progress ?? report.gaveUp) !== undefined;
     if (isSame(this.#lastSent, report) && (!lasts || now < this.#next)) {
       return lasts ? this.#next - now : Number.POSITIVE_INFINITY;
     }

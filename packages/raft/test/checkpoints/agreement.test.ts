@@ -111,7 +111,7 @@ it('H40: a leader counts reports by the configuration at the marker, not by the 
   const agreement = new Agreement(
     { abandonMs: 1e9 } as never,
     () => ({ open, configuration: configuration(['a']) }) as never,
-    { of: () => roots, get: () => undefined } as never,
+    { of: () => roots, get: () => undefined, present: () => null } as never,
     context,
     () => false,
     () => 0,

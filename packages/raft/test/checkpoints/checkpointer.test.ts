@@ -328,6 +328,46 @@ describe('the checkpoints of a group', () => {
     expect(world.markers()).toHaveLength(2);
   });
 
+  it('are abandoned at once if they fail on a majority, and the next one succeeds', async () => {
+    const world = await grown();
+    for (const at of [1, 2]) world.at(at).writes = false;
+    const { checkpointer } = world.at(0);
+    await expect(world.sim.complete(checkpointer.take(), 1_000)).rejects.toThrow(
+      'too few voters completed it',
+    );
+    expect(world.outcomes()).toEqual([`abandoned ${world.markers()[0]}`]);
+    world.at(1).writes = true;
+    const taken = await world.sim.complete(checkpointer.take(), 3_000);
+    expect(world.outcomes()[1]).toBe(`agreed ${taken.at.index}`);
+  });
+
+  it('stay open while a voter that has failed is disconnected, because it may restart and succeed', async () => {
+    const world = await grown();
+    world.at(1).writes = false;
+    world.at(0).store.capacity = 0;
+    world.at(2).store.capacity = 0;
+    await world.sim.runFor(1_000);
+    world.at(1).connected = false;
+    world.at(0).reports.unbonded(world.at(1).key);
+    world.at(2).checkpointer.spare();
+    await world.sim.runFor(1_000);
+    expect(world.outcomes()).toEqual([]);
+    world.at(0).checkpointer.spare();
+    await world.sim.runFor(10);
+    expect(world.outcomes()).toEqual([expect.stringContaining('abandoned')]);
+  });
+
+  it('that keep failing follow each other after pauses that double, up to abandonMs', async () => {
+    const world = await grown(3, { abandonMs: 8_000 });
+    for (const node of world.nodes) node.writes = false;
+    for (let ms = 0; ms < 35_000; ms += 500) {
+      for (let i = 0; i < 10; i++) world.command();
+      await world.sim.runFor(500);
+    }
+    // At 0, 1, 3, 7, 15, 23 and 31 seconds.
+    expect(world.markers()).toHaveLength(7);
+  });
+
   it('are taken without any change if a node could not chunk the previous one', async () => {
     const world = await grown();
     const odd = world.at(1);

@@ -2074,6 +2074,9 @@ export namespace smalti {
                 /** CheckpointReport progress. */
                 progress: number;
 
+                /** CheckpointReport gaveUp. */
+                gaveUp: number;
+
                 /**
                  * Creates a new CheckpointReport instance using the specified properties.
                  * @param [properties] Properties to set
@@ -2132,6 +2135,9 @@ export namespace smalti {
 
                     /** CheckpointReport progress */
                     progress?: (number|null);
+
+                    /** CheckpointReport gaveUp */
+                    gaveUp?: (number|null);
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

@@ -3047,6 +3047,7 @@ export const smalti = $root.smalti = (() => {
                 CheckpointReport.prototype.failedTerm = 0;
                 CheckpointReport.prototype.failedChecksum = 0;
                 CheckpointReport.prototype.progress = 0;
+                CheckpointReport.prototype.gaveUp = 0;
 
                 CheckpointReport.create = function(properties) {
                     return new CheckpointReport(properties);
@@ -3077,6 +3078,8 @@ export const smalti = $root.smalti = (() => {
                         writer.uint32(69).fixed32(message.failedChecksum);
                     if (message.progress != null && $Object.hasOwnProperty.call(message, "progress") && (typeof message.progress === "object" ? message.progress.low || message.progress.high : message.progress !== 0))
                         writer.uint32(72).uint64(message.progress);
+                    if (message.gaveUp != null && $Object.hasOwnProperty.call(message, "gaveUp") && (typeof message.gaveUp === "object" ? message.gaveUp.low || message.gaveUp.high : message.gaveUp !== 0))
+                        writer.uint32(80).uint64(message.gaveUp);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -3189,6 +3192,15 @@ export const smalti = $root.smalti = (() => {
                                     message.progress = value;
                                 else
                                     delete message.progress;
+                                continue;
+                            }
+                        case 10: {
+                                if (wireType !== 0)
+                                    break;
+                                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
+                                    message.gaveUp = value;
+                                else
+                                    delete message.gaveUp;
                                 continue;
                             }
                         }

@@ -273,6 +273,7 @@ export function readGroupMessage(message: smalti.group.v1.GroupMessage, body: No
         wanted: raw.wanted as Index,
         failed: raw.failedIndex > 0 ? { index: raw.failedIndex as Index, term: raw.failedTerm as Term, checksum: raw.failedChecksum } : null,
         progress: raw.progress || undefined,
+        gaveUp: (raw.gaveUp || undefined) as Index | undefined,
       };
     }
     case 'greeting': {
@@ -399,7 +400,7 @@ export function writeGroupMessage(body: GroupMessage, cluster: number, writer: W
     case 'member-reply':
       return smalti.group.v1.MemberReply.encode(body as object, writer.uint32(186).fork()).ldelim();
     case 'checkpoint-report':
-      return smalti.group.v1.CheckpointReport.encode({ marker: body.cut?.marker, root: bytesOf(body.cut?.root), format: body.format, machine: body.machine, wanted: body.wanted, failedIndex: body.failed?.index, failedTerm: body.failed?.term, failedChecksum: body.failed?.checksum, progress: body.progress } as object, writer.uint32(194).fork()).ldelim();
+      return smalti.group.v1.CheckpointReport.encode({ marker: body.cut?.marker, root: bytesOf(body.cut?.root), format: body.format, machine: body.machine, wanted: body.wanted, failedIndex: body.failed?.index, failedTerm: body.failed?.term, failedChecksum: body.failed?.checksum, progress: body.progress, gaveUp: body.gaveUp } as object, writer.uint32(194).fork()).ldelim();
     case 'greeting':
       return smalti.group.v1.Greeting.encode({ knownMark: body.known?.number, knownNonce: bytesOf(body.known?.nonce), term: body.term, founders: body.founders, machine: body.machine, ephemeral: body.ephemeral } as object, writer.uint32(242).fork()).ldelim();
     case 'mark':
@@ -694,6 +695,8 @@ export interface CheckpointReport {
   readonly failed: { readonly index: Index; readonly term: Term; readonly checksum: number } | null;
   /** The bytes of state that the sender has processed for the open marker. 0 if it is not working on it, or does not report progress. */
   readonly progress?: number | undefined;
+  /** The index of the open marker if the sender's checkpoint has failed, so that it will report no root hash for it. Otherwise 0. */
+  readonly gaveUp?: Index | undefined;
 }
 
 /** The answer to a vote or a pre-vote. */
