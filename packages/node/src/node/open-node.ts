@@ -12,7 +12,7 @@ import {
 import { createNode, type Platform, type SmaltiNode } from '@smalti/raft';
 import { MemorySnapshotStore, memoryStore } from '@smalti/storage-memory';
 import type { WsTransport } from '@smalti/transport-ws';
-import { isHub, type NodePlugins, type TransportContext } from '../plugins/index.ts';
+import { closeRefused, isHub, type NodePlugins, type TransportContext } from '../plugins/index.ts';
 import { KEYSPACE_SIGNATURE, type NodeTls } from '../service/index.ts';
 import { type MemberSettings, type SettingsOrigin, settingName } from '../settings/index.ts';
 import { MIN_KEY_BYTES } from '../settings/key-file.ts';
@@ -53,12 +53,12 @@ export async function openTransport(
       ...(namedAt === undefined ? {} : { namedAt }),
       ...(tls === null ? { followTls: true } : { tls: { ...tls.certificate, verify: false } }),
     });
-    if (tls !== null && transport.renewCertificate === undefined) {
-      await transport.close();
+    if (tls !== null && typeof transport.renewCertificate !== 'function') {
+      await closeRefused('transport', transport, platform);
       const message = `the transport ${transport.descriptor.name} does not support TLS, so traffic between peers would be unencrypted; use another transport, or remove ${settingName(settings, 'tlsCertFile')}`;
       throw new SmaltiError('BAD_OPTION', message);
     }
-    tls?.follow((certificate) => transport.renewCertificate?.(certificate));
+    tls?.follow((certificate) => void renewCertificate(transport, certificate, platform));
     return transport;
   } catch (error) {
     if (!(error instanceof SmaltiError) || error.code === 'PLUGIN_MISMATCH') throw error;
@@ -66,6 +66,22 @@ export async function openTransport(
       cause: error,
       retryable: error.retryable,
     });
+  }
+}
+
+/** A failure is only logged. All nodes may get a new certificate at the same time, and must not all stop. */
+async function renewCertificate(
+  transport: NodeTransport,
+  certificate: NodeTls['certificate'],
+  { logger }: Platform,
+): Promise<void> {
+  try {
+    await transport.renewCertificate?.(certificate);
+  } catch (error) {
+    const reason = error instanceof Error ? error.message : String(error);
+    logger.warn(
+      `renewCertificate of ${transport.descriptor.name} failed: ${reason}. Peers may get the previous certificate until this node restarts`,
+    );
   }
 }
 

@@ -8,4 +8,4 @@ export {
   type TransportContext,
   type TransportHub,
 } from './kinds.ts';
-export { NodePlugins, type PluginStatus } from './node-plugins.ts';
+export { closeRefused, NodePlugins, type PluginStatus } from './node-plugins.ts';

@@ -77,7 +77,7 @@ export class NodePlugins {
 }
 
 /** Closes a plugin that was refused, so that it keeps neither its lock nor its port. Its `close` may be wrong too. */
-function closeRefused(kind: PluginKindName, plugin: unknown, { clock }: Platform): Promise<void> {
+export function closeRefused(kind: PluginKindName, plugin: unknown, { clock }: Platform): Promise<void> {
   return new Promise((resolve) => {
     const timer = clock.setTimer(MAX_CLOSE_MS, resolve);
     const done = (): void => {
