@@ -59,7 +59,8 @@ export async function withNodeConfig(
   return {
     ...Object.fromEntries(settings),
     ...flags,
-    plugins: source.get('plugins'),
+    // The check creates the plugins that are given as functions, so the result of an earlier call is kept.
+    plugins: flags.plugins ?? source.get('plugins'),
     machine: source.get('machine'),
   };
 }

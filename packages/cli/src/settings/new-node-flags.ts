@@ -28,7 +28,9 @@ export async function newNodeFlags(
   environment: Environment = process.env,
 ): Promise<Flags> {
   const explicit = await withNodeConfig(given, NODE_KEYS);
-  const flags = isComplete(source, explicit) ? explicit : await withNodeConfig(given, NODE_KEYS, environment);
+  const flags = isComplete(source, explicit)
+    ? explicit
+    : await withNodeConfig({ ...given, plugins: explicit.plugins }, NODE_KEYS, environment);
   const usual = usualSettings(flags, environment);
   return Object.keys(usual).length === 0 ? flags : { ...flags, usual };
 }
