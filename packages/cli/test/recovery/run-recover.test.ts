@@ -35,6 +35,7 @@ import { called } from '@smalti/fixtures/checkpoints';
 import {
   giveUp,
   groupsOf,
+  KEYSPACE_SIGNATURE,
   KvNode,
   lockDirectory,
   type MemberSettings,
@@ -43,7 +44,7 @@ import {
 import { findHolder, nodePlatform, openDisk } from '@smalti/platform-node';
 import { openWal } from '@smalti/storage-wal';
 import { wsTransport } from '@smalti/transport-ws';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { runRecover } from '../../src/recovery/index.ts';
 import type { RecoverSettings } from '../../src/settings/index.ts';
 import { convertToRewriting, filesIn, keptBeside, rewriting } from '../rewriting-stores.ts';
@@ -187,6 +188,14 @@ describe('smalti recover', () => {
     expect(text).toMatch(/elections up to term 6/);
     expect(old()).toEqual(before);
     expect(readdirSync(dir)).toEqual(['old']);
+  });
+
+  it('calls a machine function once, and closes its machine', async () => {
+    const descriptor = { name: 'names', version: '1.0.0', contract: 'state-machine', contractVersion: 1 };
+    const close = vi.fn();
+    const machine = vi.fn(() => ({ descriptor, signature: KEYSPACE_SIGNATURE, close }) as never);
+    expect((await recover({ machine })).code).toBe(0);
+    expect([machine.mock.calls, close.mock.calls]).toEqual([[[]], [[]]]);
   });
 
   it('does nothing without the confirmation phrase', async () => {
