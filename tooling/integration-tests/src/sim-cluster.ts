@@ -18,7 +18,7 @@ import {
   type SmaltiNode,
   type SyncStatus,
 } from '@smalti/raft';
-import { type SimDisk, Simulation, type SimulationOptions } from '@smalti/simulator';
+import { type SimDisk, type SimNode, Simulation, type SimulationOptions } from '@smalti/simulator';
 import { type MemoryData, MemorySnapshotStore, MemoryStore, memoryStore } from '@smalti/storage-memory';
 import { openWal } from '@smalti/storage-wal';
 import { type Hub, memoryHub } from '@smalti/transport-memory';
@@ -42,6 +42,8 @@ export interface SimClusterOptions<Machine> {
   readonly seed?: number;
   readonly machine: (isUpgraded: boolean) => Machine;
   readonly storage?: 'memory' | 'wal';
+  /** Changes a node's memory store at each start, before the node uses it. */
+  readonly alterStore?: (store: MemoryStore, host: SimNode) => void;
   /** Enables checkpoints. They survive a node's restart. */
   readonly checkpoints?: Checkpoints | ((id: string) => Checkpoints);
   readonly simulation?: SimulationOptions;
@@ -132,7 +134,9 @@ export class SimCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> extends 
     if (this.#options.storage === 'wal') {
       return await this.sim.complete(openWal({ ...ports, node, options: { segmentBytes: 64 * 1024 } }));
     }
-    return memoryStore({ ...ports, node, ...(data === null ? {} : { data }) });
+    const store = memoryStore({ ...ports, node, ...(data === null ? {} : { data }) });
+    this.#options.alterStore?.(store, this.sim.node(id));
+    return store;
   }
 
   #openCheckpoints(id: string): MemorySnapshotStore {

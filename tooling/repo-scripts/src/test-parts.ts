@@ -30,6 +30,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'schedule-model',
       'scripts',
       'topics',
+      'unordered-store',
     ],
   },
 };
