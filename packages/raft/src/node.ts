@@ -291,7 +291,8 @@ class Node implements SmaltiNode {
     const { platform } = this.#options;
     const note = (text: string): void => platform.logger.warn(text);
     const { genesisFrames } = this.#marks;
-    const parts = { ...platform, store: checkpoints.store, log, machine, genesisFrames, note };
+    const self = this.#options.store.identity.node;
+    const parts = { ...platform, self, store: checkpoints.store, log, machine, genesisFrames, note };
     return settled<Restored>((done) => restore(parts, done));
   }
 

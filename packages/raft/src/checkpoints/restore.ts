@@ -6,6 +6,7 @@ import {
   itemSource,
   type Manifest,
   membersOf,
+  type PeerId,
   SmaltiError,
   type SnapshotStore,
   StateSection,
@@ -62,6 +63,7 @@ export function lastStampOf(
 export interface RestoreDeps extends Omit<LoadDeps, 'store'> {
   readonly store: SnapshotStore;
   readonly log: GroupLog;
+  readonly self: PeerId;
   /** The stored genesis entries of the groups that this node has joined. */
   readonly genesisFrames: readonly Uint8Array[];
   readonly note: (text: string) => void;
@@ -179,7 +181,7 @@ function* needsState(deps: RestoreDeps, damage: SmaltiError | null): Steps<Resto
   }
   const strange = foreignClusterError(deps.log, anchorOf(newest), genesisEntry);
   if (strange !== null) throw strange;
-  if (isOnlyMember(deps.log)) {
+  if (isOnlyMember(deps.self, deps.log)) {
     const text = `the log starts after ${showCursor(deps.log.base)}, no checkpoint of the earlier entries is readable, and the group has no other member that could supply one: restore a backup (${damage?.message ?? 'the checkpoints are too old'})`;
     throw new SmaltiError('STORAGE_CORRUPT', text, { cause: damage });
   }
@@ -189,11 +191,11 @@ function* needsState(deps: RestoreDeps, damage: SmaltiError | null): Steps<Resto
 }
 
 /** The last configuration may not be committed, so the earlier ones in the log count too. */
-function isOnlyMember({ configurations, hardState }: GroupLog): boolean {
+function isOnlyMember(self: PeerId, { configurations, hardState }: GroupLog): boolean {
   const committed = configurations.findLastIndex(({ index }) => index <= hardState.commit);
   return configurations.slice(Math.max(committed, 0)).every((entry) => {
     const configuration = configurationOf(entry);
-    return configuration !== null && membersOf(configuration).length === 1;
+    return configuration !== null && membersOf(configuration).every(({ id }) => id === self);
   });
 }
 

@@ -12,6 +12,7 @@ import {
   LogState,
   type MemberKey,
   type PartName,
+  type PeerId,
   type SessionTable,
   SmaltiError,
   StateSection,
@@ -70,7 +71,7 @@ class World {
   restore(): Restored {
     const { store, log, machine, notes, ports } = this;
     const note = (text: string) => notes.push(text);
-    const parts = { ...ports, store, log, machine, genesisFrames: this.births, note };
+    const parts = { ...ports, self: 'n1' as PeerId, store, log, machine, genesisFrames: this.births, note };
     return this.sim.call<Restored>((done) => restore(parts, done));
   }
 
@@ -277,6 +278,13 @@ describe('a restart', () => {
     world.damage(1);
     const message = expect.stringMatching(/no other member .* restore a backup .*is damaged/);
     expect(() => world.restore()).toThrow(expect.objectContaining({ code: 'STORAGE_CORRUPT', message }));
+  });
+
+  it('with a compacted log and no state waits for the only member if that is another node', async () => {
+    const world = await World.make(['n2']);
+    world.sim.call<void>((done) => world.log.prunePrefix(400 as Index, done));
+    world.damage(1);
+    expect(world.restore().type).toBe('needs-state');
   });
 
   it('with a compacted log and no state knows its group and which checkpoint to install', async () => {
