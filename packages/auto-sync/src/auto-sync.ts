@@ -1,4 +1,4 @@
-import { SmaltiError, type StateSync } from '@smalti/core';
+import { SmaltiError, type StateSync, withoutCopies } from '@smalti/core';
 import { type AnyStrategy, type ChildMessage, childCodec, type Machine } from './child.ts';
 import { AutoSyncProvider } from './provider.ts';
 import { AutoSyncSession } from './session.ts';
@@ -73,7 +73,7 @@ export function autoSync(
       max: Math.max(...sorted.map(({ wireVersions }) => wireVersions.max)),
     },
     signature: `smalti/auto-sync/1(${sorted.map(({ signature }) => signature).join(' ')})`,
-    messages: (version) => childCodec(sorted, version),
+    messages: (version) => withoutCopies(childCodec(sorted, version)),
     createProvider: (context) => new AutoSyncProvider(sorted, context),
     createSession: (context, position, leaderCommit, entries) =>
       new AutoSyncSession({ strategies: sorted, order, choose, position, leaderCommit, entries }, context),

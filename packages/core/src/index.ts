@@ -84,7 +84,7 @@ export {
 } from './client-session/index.ts';
 export { ByteReader, DecodeError, readSafeInteger } from './codec/byte-reader.ts';
 export { ByteWriter, writeSafeInteger } from './codec/byte-writer.ts';
-export { bytesCodec, type Codec, decodeTrusted, jsonCodec, textCodec } from './codec/codec.ts';
+export { bytesCodec, type Codec, decodeTrusted, jsonCodec, textCodec, withoutCopies } from './codec/codec.ts';
 export { compareBytes } from './codec/compare-bytes.ts';
 export { behind, hasRoom, roomyBytes } from './codec/head-room.ts';
 export { fromHex, toHex } from './codec/hex.ts';
@@ -197,6 +197,7 @@ export {
 export type { GuardPorts } from './plugin/plugin-guard.ts';
 export {
   checkedCodec,
+  copyOf,
   isBytes,
   isThenable,
   missingMethod,

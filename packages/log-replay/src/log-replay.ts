@@ -1,4 +1,4 @@
-import type { AnyStateMachine, Index, StateSync } from '@smalti/core';
+import { type AnyStateMachine, type Index, type StateSync, withoutCopies } from '@smalti/core';
 import { EntryServer, EntrySession, entryCodec } from '@smalti/sync-kit';
 import type { LogReplayMessage } from './messages.ts';
 import { type LogReplayOptions, settingsOf } from './options.ts';
@@ -32,7 +32,7 @@ export function logReplay(options: LogReplayOptions = {}): StateSync<AnyStateMac
     wireVersions: { min: 1, max: 1 },
     signature: 'smalti/log-replay/1',
     installs: false,
-    messages: () => entryCodec,
+    messages: () => withoutCopies(entryCodec),
     createProvider: () => new LogReplayProvider(settings),
     createSession: (context) => new LogReplaySession(settings, context),
   };

@@ -1,4 +1,4 @@
-import type { AnyStateMachine, PartArchive, StateSync } from '@smalti/core';
+import { type AnyStateMachine, type PartArchive, type StateSync, withoutCopies } from '@smalti/core';
 import { ArchiveBackoff } from './archive-backoff.ts';
 import { ArchiveFetcher } from './archive-fetcher.ts';
 import { messageCodec, type SnapshotSyncMessage } from './messages.ts';
@@ -44,7 +44,7 @@ function strategyOf(
     wireVersions: { min: 1, max: 1 },
     signature: 'smalti/snapshot-sync/1',
     installs: true,
-    messages: () => messageCodec,
+    messages: () => withoutCopies(messageCodec),
     createProvider: () => new SnapshotSyncProvider(settings),
     createSession: (context) =>
       new SnapshotSyncSession(

@@ -1,11 +1,28 @@
 /**
  * Converts values to bytes and back. Encoding must be deterministic, and `decode(encode(v))` must equal `v`. A codec for untrusted input
  * must throw on any bytes it could not have produced, and never read past their end. Both methods are synchronous, and their result may
- * share memory with their argument.
+ * share memory with their argument. The runtime copies the bytes that it gets from the codec of a state machine or a strategy, and those
+ * that it passes to one, so buffers may be reused and decoded values may be kept and changed.
  */
 export interface Codec<T> {
   encode(value: T): Uint8Array;
   decode(bytes: Uint8Array): T;
+}
+
+const needNoCopies = new WeakSet<object>();
+
+/**
+ * Returns `codec`, and records that nothing ever changes the bytes that its `encode` returns or its `decode` receives. The runtime then
+ * saves the copies.
+ */
+export function withoutCopies<T>(codec: Codec<T>): Codec<T> {
+  needNoCopies.add(codec);
+  return codec;
+}
+
+/** Returns false for a codec that was passed to {@link withoutCopies}. */
+export function needsCopies(codec: Codec<unknown>): boolean {
+  return !needNoCopies.has(codec);
 }
 
 /** Passes bytes through unchanged. */
@@ -30,13 +47,13 @@ const NO_JSON = new Uint8Array(0);
  * are invalid JSON, so they never become a command. Results and queries may be `void`: see {@link decodeTrusted}.
  */
 export function jsonCodec<T>(): Codec<T> {
-  return {
+  return withoutCopies({
     encode(value) {
       const text: string | undefined = JSON.stringify(value);
       return text === undefined ? NO_JSON : encoder.encode(text);
     },
     decode: (bytes) => (bytes === NO_JSON ? undefined : JSON.parse(strictDecoder.decode(bytes))) as T,
-  };
+  });
 }
 
 /**

@@ -62,6 +62,8 @@ export class CheckedMachine<Command, Query, Result> implements StateMachine<Comm
   declare readonly emptySnapshot?: (version: number) => CheckedSnapshot;
   declare readonly installSnapshot?: (snapshot: Snapshot) => void;
   listener: MachineListener | null = null;
+  /** True while the machine is changing its state. A read that the machine itself starts meanwhile would see half of the change. */
+  isChanging = false;
   readonly #names: Readonly<Record<Method, string>>;
   readonly #hasBatches: boolean;
   readonly #snapshots = new Set<CheckedSnapshot>();
@@ -103,7 +105,12 @@ export class CheckedMachine<Command, Query, Result> implements StateMachine<Comm
 
   apply(command: Command, context: ApplyContext): Result {
     this.#beginBatch();
-    return synchronous(this.inner.apply(command, context), this.#names.apply);
+    this.isChanging = true;
+    try {
+      return synchronous(this.inner.apply(command, context), this.#names.apply);
+    } finally {
+      this.isChanging = false;
+    }
   }
 
   query(query: Query): Result {
@@ -214,7 +221,13 @@ export class CheckedMachine<Command, Query, Result> implements StateMachine<Comm
 
   #call(method: Method, args: readonly unknown[]): unknown {
     const inner = this.inner as Required<SnapshotStateMachine<Command, Query, Result>>;
-    return synchronous(Reflect.apply(inner[method], inner, args), this.#names[method]);
+    const { isChanging } = this;
+    this.isChanging = true;
+    try {
+      return synchronous(Reflect.apply(inner[method], inner, args), this.#names[method]);
+    } finally {
+      this.isChanging = isChanging;
+    }
   }
 
   #has(method: Method): boolean {

@@ -4,6 +4,7 @@ import {
   RejectCommand,
   type Snapshot,
   type SnapshotStateMachine,
+  withoutCopies,
 } from '@smalti/core';
 import type { Cost } from '../operation/cost.ts';
 import { spend, spentBytes } from '../operation/ledger.ts';
@@ -89,9 +90,9 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   } as const);
   readonly signature = 'smalti/kv/2';
   readonly version = KV_VERSION;
-  readonly commands = kvCommands;
-  readonly queries = kvQueries;
-  readonly results = kvResults;
+  readonly commands = withoutCopies(kvCommands);
+  readonly queries = withoutCopies(kvQueries);
+  readonly results = withoutCopies(kvResults);
   readonly freshResults = true;
   /** Called after stored schedules were set, while the entry is being applied. It must not use the machine. */
   onSchedulesSet: (() => void) | null = null;

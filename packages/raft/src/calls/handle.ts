@@ -1,4 +1,12 @@
-import { type Codec, type Cursor, type Outcome, SmaltiError, type StateMachine } from '@smalti/core';
+import {
+  type Codec,
+  type Cursor,
+  copyOf,
+  isBytes,
+  type Outcome,
+  SmaltiError,
+  type StateMachine,
+} from '@smalti/core';
 import { DEFAULT_TIMEOUT_MS } from '../api/defaults.ts';
 import { callError, handleClosed } from '../api/errors.ts';
 import type {
@@ -29,7 +37,7 @@ const NO_QUERY = Symbol('no query');
 
 /** A handle's interface to its group. */
 export interface HandlePort<Command, Query, Result> {
-  readonly machine: StateMachine<Command, Query, Result>;
+  readonly machine: StateMachine<Command, Query, Result> & { readonly isChanging?: boolean };
   readonly commands: Commands;
   readonly reads: Reads;
   readonly admission: Admission;
@@ -93,7 +101,8 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
   ): Promise<Answer<Result>> {
     return new Promise((resolve, reject) => {
       checkCallOptions(options);
-      if (this.#isFreshEnough(consistency)) {
+      const isLocal = this.#isFreshEnough(consistency);
+      if (isLocal && this.#port.machine.isChanging !== true) {
         const refusal = this.#refusal('none');
         if (refusal !== null) reject(refusal);
         else resolve(this.#queryMachine(query));
@@ -102,7 +111,7 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
       this.ask(
         query,
         (error, answer) => (error === null && answer !== null ? resolve(answer) : reject(error)),
-        options,
+        isLocal ? { ...options, consistency } : options,
       );
     });
   }
@@ -120,8 +129,10 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
     });
   }
 
-  ask(query: Query, done: Done<Answer<Result>>, options: AskOptions = {}): void {
+  ask(given: Query, done: Done<Answer<Result>>, options: AskOptions = {}): void {
     const port = this.#port;
+    // The caller may reuse its buffer before the query runs.
+    const query = isBytes(given) ? (copyOf(given) as Query) : given;
     const { ended } = port;
     let since = 0;
     const fail = (error: SmaltiError): void => {
@@ -147,6 +158,11 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
       if (this.#closed) throw handleClosed();
       checkCallOptions(options);
       if (this.#isFreshEnough(options.consistency ?? 'strong')) {
+        if (port.machine.isChanging === true) {
+          port.platform.scheduler.endOfTurn(answer);
+          since = ended.now;
+          return;
+        }
         const found = this.#queryMachine(query);
         port.platform.scheduler.endOfTurn(() => this.#invokeCallback(done, null, found));
         return;

@@ -168,6 +168,7 @@ export class GroupFacade<Command, Query, Result>
     options: CallOptions = {},
   ): Promise<T> {
     const runtime = this.#runtime;
+    if (runtime.machine.isChanging) return Promise.resolve().then(() => this.at(index, read, options));
     const late = (): SmaltiError => {
       const text = `timed out after ${options.timeoutMs} ms waiting for index ${index} to be applied; the applied index is ${runtime.applied().index}`;
       return callError('TIMEOUT', text, 'none');
