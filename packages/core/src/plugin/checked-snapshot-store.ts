@@ -2,6 +2,7 @@ import type { Manifest, PartName, SnapshotLease, SnapshotStore } from '../storag
 import { checkDescriptor } from './descriptor.ts';
 import { type GuardPorts, PluginGuard } from './plugin-guard.ts';
 import { ANYTHING, BYTES, FLAG, FUNCTION, fields, listOf, optional, orNull, withShape } from './shapes.ts';
+import { type SlowCallPorts, SlowCalls } from './slow-calls.ts';
 import { StoreMethod, watchFaults } from './store-calls.ts';
 import { MANIFEST } from './stored-shapes.ts';
 
@@ -11,16 +12,21 @@ const NO_LEASE: SnapshotLease = { root: null, renew() {}, release() {} };
 const NO_PART = '0'.repeat(64) as PartName;
 
 /**
- * Returns a snapshot store that calls `store` and checks all its results, as {@link checkedLogStore} does for a log store.
+ * Returns a snapshot store that calls `store` and checks all its results, as {@link checkedLogStore} does for a log store. It logs a
+ * warning if a call takes long, because only checkpoints wait for it, and the node would seem healthy.
  *
  * @throws PluginMismatch if the descriptor, a property, or the result of `manifests` or `has` is invalid.
  */
-export function checkedSnapshotStore(store: SnapshotStore, ports: GuardPorts): SnapshotStore {
+export function checkedSnapshotStore(store: SnapshotStore, ports: GuardPorts & SlowCallPorts): SnapshotStore {
   const { descriptor } = store;
   checkDescriptor(descriptor, 'snapshot-store');
   const guard = new PluginGuard(descriptor, ports);
   const durable = guard.property(store, '', 'durable', optional(FLAG))();
-  const method = (key: keyof SnapshotStore) => new StoreMethod(guard, store, '', key);
+  const slowCalls = new SlowCalls(ports);
+  const method = (key: keyof SnapshotStore): Pick<StoreMethod, 'call'> => {
+    const [inner, name] = [new StoreMethod(guard, store, '', key), guard.nameOf(key)];
+    return { call: (args, done, checked) => inner.call(args, slowCalls.watch(name, done), checked) };
+  };
   const [get, put, commit] = [method('get'), method('put'), method('commit')];
   const [drop, close] = [method('drop'), method('close')];
   const manifests = guard.query(store, '', 'manifests', listOf(MANIFEST), (): readonly Manifest[] => []);

@@ -108,6 +108,7 @@ export class Board implements BondEvents {
   /** The links with their addresses, newest last. */
   readonly links: ManualLink[] = [];
   readonly refusals: Refusal[] = [];
+  readonly errors: string[] = [];
   readonly writables: Lane[] = [];
   /** Records the bonds that were made and ended, each with the first digit of the peer's boot nonce. */
   readonly events: string[] = [];
@@ -120,7 +121,7 @@ export class Board implements BondEvents {
       scheduler: { endOfTurn: (work) => queueMicrotask(work), nextTurn: (work) => queueMicrotask(work) },
       random,
       hasher,
-      logger: silentLogger,
+      logger: { ...silentLogger, error: (text) => void this.errors.push(text) },
       limits: { ...DEFAULT_BOND_LIMITS, pingMs: 0, ...limits },
       connect: (address, events) => {
         const link = new ManualLink(address);

@@ -189,3 +189,31 @@ describe('a link with a member', () => {
     expect(board.peers).toEqual(['n2']);
   });
 });
+
+describe('a link that throws', () => {
+  const boom = (): never => {
+    throw new Error('boom');
+  };
+
+  test.each(['send', 'queued', 'received'])(
+    'from %s during a keepalive is named once, and ended',
+    async (method) => {
+      const board = new Board(party('n1'), { pingMs: 100 });
+      const link = Object.assign(comes(board), { [method]: boom });
+      link.events?.frame('control', Uint8Array.of(4, 0));
+      board.clock.pass(300);
+      await board.settle();
+      expect(board.errors).toEqual([`link.${method} of the transport failed: boom`]);
+      expect([link.end, board.peers]).toEqual(['LINK_LOST', []]);
+    },
+  );
+
+  test.each(['send', 'binding'])('from %s during a handshake is named, and ended', async (method) => {
+    const board = new Board(party('n1'));
+    const link = Object.assign(board.accept(), { [method]: boom });
+    link.say(1, opener(party('n2')).start());
+    await board.settle();
+    expect(board.errors).toEqual([`link.${method} of the transport failed: boom`]);
+    expect([link.end, board.peers]).toEqual(['LINK_LOST', []]);
+  });
+});

@@ -14,6 +14,7 @@ import {
   type PeerId,
   type PluginDescriptor,
   type SnapshotStore,
+  silentLogger,
   synchronous,
   type TicketValidator,
   type Transport,
@@ -112,7 +113,9 @@ export const OPENED_CHECKS: {
   readonly [Kind in PluginKindName]?: (plugin: never, platform: Platform) => unknown;
 } = {
   logStore: checkedLogStore,
-  checkpointStore: checkedSnapshotStore,
+  // The Raft node warns of slow calls, which must not be logged twice.
+  checkpointStore: (store: SnapshotStore, platform: Platform) =>
+    checkedSnapshotStore(store, { ...platform, logger: silentLogger }),
   transport(transport: Transport, platform: Platform): Transport {
     checkedTransport(transport, platform, () => {});
     return transport;

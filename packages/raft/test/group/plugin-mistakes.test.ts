@@ -129,6 +129,21 @@ async function firstError(mistakes: Mistakes, options?: object): Promise<string 
   return error?.message ?? null;
 }
 
+describe('a checkpoint store', () => {
+  it.each(['put', 'commit', 'none'])('is named in one warning if %s never calls done', async (method) => {
+    const { sim, ports, logged, open } = world({
+      [`snapshots.${method}`]: () => (_: unknown, _done: unknown) => {},
+    });
+    const group = await sim.complete(open().join());
+    await sim.complete(group.execute('a word'));
+    group.checkpoints.take().catch(() => {});
+    await sim.complete(new Promise<void>((resolve) => ports.clock.setTimer(30_000, resolve)), 60_000);
+    expect(logged.filter((line) => line.includes('has not called done'))).toEqual(
+      method === 'none' ? [] : [expect.stringMatching(`^${method} of `)],
+    );
+  });
+});
+
 describe('a store', () => {
   const methods = [
     'store.openGroup',
@@ -167,7 +182,9 @@ describe('a store', () => {
     const put = async (_: unknown, done: Any) => void ports.clock.setTimer(delayMs, () => done(null));
     const { sim, ports, snapshots } = world({ 'snapshots.put': () => put });
     const results: unknown[] = [];
-    checkedSnapshotStore(snapshots, ports).put(new Map(), (error) => results.push(error?.message ?? null));
+    checkedSnapshotStore(snapshots, { ...ports, logger: silentLogger }).put(new Map(), (error) =>
+      results.push(error?.message ?? null),
+    );
     await sim.runFor(500_000);
     expect(results).toEqual([message]);
   });
@@ -215,7 +232,7 @@ describe('a store', () => {
 
   it('is named if it gives undefined for a missing chunk', () => {
     const { sim, ports, snapshots } = world({ 'snapshots.get': giving(() => [null, undefined]) });
-    const checked = checkedSnapshotStore(snapshots, ports);
+    const checked = checkedSnapshotStore(snapshots, { ...ports, logger: silentLogger });
     expect(() => sim.call((done) => checked.get('ab'.repeat(32) as Any, done))).toThrow(
       /get of .* it is undefined, but must be a Uint8Array, or null/,
     );

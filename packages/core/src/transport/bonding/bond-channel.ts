@@ -9,7 +9,10 @@ import { RecordKind, recordHead } from './record.ts';
 
 /** The operations that a bond needs from its link session. */
 export interface ChannelHost {
+  /** The link, wrapped so that it never throws. */
   readonly link: Link;
+  /** The link as the transport supplied it. If it throws for a message, the sender gets the error. Default: `link`. */
+  readonly unguardedLink?: Link;
   readonly limits: BondLimits;
   readonly pulses: Pick<LinkPulses, 'of'>;
   /** Sends the bond's end frame and removes the bond. */
@@ -72,8 +75,9 @@ export class BondChannel implements Bond {
       this.host.refused(this);
       return false;
     }
-    if (topic === undefined) this.host.link.send(lane, this.#head, bytes);
-    else this.host.link.send(lane, this.#head, bytes, `${this.channel} ${topic}`);
+    const link = this.host.unguardedLink ?? this.host.link;
+    if (topic === undefined) link.send(lane, this.#head, bytes);
+    else link.send(lane, this.#head, bytes, `${this.channel} ${topic}`);
     return true;
   }
 

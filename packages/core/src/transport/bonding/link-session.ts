@@ -1,11 +1,13 @@
 import { DecodeError } from '../../codec/byte-reader.ts';
 import { invariant } from '../../errors/invariant.ts';
+import { messageOf } from '../../plugin/plugin-guard.ts';
 import type { Timer } from '../../ports/clock.ts';
 import type { Lane, Refusal } from '../transport.ts';
 import type { AttachedGroup } from './attached-group.ts';
 import type { BondChannel, ChannelHost } from './bond-channel.ts';
 import { decodeEnd, encodeEnd } from './bond-end.ts';
 import type { Dial } from './dial.ts';
+import { guardedLink } from './guarded-link.ts';
 import { HandshakeChannel } from './handshake-channel.ts';
 import { KeepAlive } from './keep-alive.ts';
 import type { BondLimits } from './limits.ts';
@@ -38,6 +40,8 @@ export class LinkSession implements LinkEvents, ChannelHost {
    */
   readonly #crowded = new Set<BondChannel>();
   #link: Link | null = null;
+  #unguardedLink: Link | null = null;
+  #hasLinkFailed = false;
   #phase: 'connecting' | 'open' | 'ending' | 'closed' = 'connecting';
   #proven = false;
   #failures = 0;
@@ -97,6 +101,23 @@ export class LinkSession implements LinkEvents, ChannelHost {
     return this.#link;
   }
 
+  get unguardedLink(): Link {
+    invariant(this.#unguardedLink, 'a link session is used after it began');
+    return this.#unguardedLink;
+  }
+
+  /** Reports a method of the link that has thrown, and ends the link, which may have lost a frame. */
+  #linkFailed(method: string, error: unknown): void {
+    const { logger, scheduler } = this.board.parts;
+    const detail = `link.${method} of the transport failed: ${messageOf(error)}`;
+    if (!this.#hasLinkFailed)
+      logger.error(detail, { code: 'PLUGIN_MISMATCH', method: `link.${method}`, address: this.address });
+    this.#hasLinkFailed = true;
+    scheduler.endOfTurn(() =>
+      method === 'close' ? this.closed('LINK_LOST', detail) : this.end('LINK_LOST', detail),
+    );
+  }
+
   get limits(): BondLimits {
     return this.board.parts.limits;
   }
@@ -109,7 +130,10 @@ export class LinkSession implements LinkEvents, ChannelHost {
 
   /** Called once, right after construction. */
   begin(link: Link): void {
-    this.#link = link;
+    this.#unguardedLink = link;
+    this.#link = guardedLink(link, this.board.parts.random, (method, error) =>
+      this.#linkFailed(method, error),
+    );
     this.#arm();
     if (!this.#dialled) {
       this.#phase = 'open';
