@@ -53,6 +53,7 @@ export interface SyncContext<Machine extends AnyStateMachine, Message> {
   readonly random: Pick<Random, 'next'>;
   /** The hasher for verifying checkpoint chunks (parts). */
   readonly hasher: Hasher;
+  /** A warning with the same text is logged at most every ten seconds. */
   readonly logger: Logger;
   readonly timing: SyncTiming;
   /** The maximum encoded size of a message for `sendTo`, in bytes. */

@@ -13,7 +13,7 @@ import type { StrategyInstance } from './strategy-instance.ts';
  */
 export function contextOf<Own extends { readonly snapshots: SnapshotView | null }>(
   instance: StrategyInstance,
-  { port, peers }: HostContext,
+  { port, peers, warnings }: HostContext,
   codecs: StrategyCodecs,
   own: Own,
 ): SyncContext<AnyStateMachine, unknown> & Own {
@@ -33,7 +33,7 @@ export function contextOf<Own extends { readonly snapshots: SnapshotView | null 
     clock: { now: () => clock.now() },
     random: { next: () => random.next() },
     hasher,
-    logger: logger.with({ strategy: codecs.name }),
+    logger: warnings.limit(codecs.name, logger.with({ strategy: codecs.name })),
     timing: port.timing,
     maxMessageBytes: port.maxMessageBytes,
     leader: () => port.leader(),

@@ -16,8 +16,19 @@ export class LimitedWarnings {
     this.#logger = logger;
   }
 
+  /** Returns a logger that limits each text of its warnings, and passes all lines to `logger`. */
+  limit(owner: string, logger: Logger): Logger {
+    return {
+      debug: (text, fields) => logger.debug(text, fields),
+      info: (text, fields) => logger.info(text, fields),
+      warn: (text, fields) => this.warn(`${owner} logs ${text}`, text, fields, logger),
+      error: (text, fields) => logger.error(text, fields),
+      with: (fields) => this.limit(owner, logger.with(fields)),
+    };
+  }
+
   /** Warnings with the same `key` are limited together. */
-  warn(key: string, text: string, fields: LogFields): void {
+  warn(key: string, text: string, fields: LogFields | undefined, logger = this.#logger): void {
     const now = this.#clock.now();
     const last = this.#lastLogged.get(key);
     if (last !== undefined && now - last.at < QUIET_MS) {
@@ -32,6 +43,6 @@ export class LimitedWarnings {
       const [oldest] = this.#lastLogged.keys();
       if (oldest !== undefined) this.#lastLogged.delete(oldest);
     }
-    this.#logger.warn(text + more, fields);
+    logger.warn(text + more, fields);
   }
 }

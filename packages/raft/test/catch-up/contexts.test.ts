@@ -88,6 +88,17 @@ describe('a context', () => {
     expect(world.lines.at(-1)).toEqual({ level: 'info', text: 'hello', fields: { strategy: 'replay' } });
   });
 
+  it('logs a repeated warning once', async () => {
+    const { world, cx } = await setup();
+    const before = world.lines.length;
+    for (const first of [1, 2, 3]) cx.logger.warn('could not read', { first });
+    cx.logger.warn('another problem');
+    expect(world.lines.slice(before)).toEqual([
+      { level: 'warn', text: 'could not read', fields: { strategy: 'replay', first: 1 } },
+      { level: 'warn', text: 'another problem', fields: { strategy: 'replay' } },
+    ]);
+  });
+
   it.each(Object.keys(OF_SESSION))('of a session refuses %s after its end, by name', async (name) => {
     const { world, sync } = await setup();
     const { cx } = sync;
