@@ -13,3 +13,11 @@ it.each([undefined, console])(
     expect(warn.mock.calls).toEqual([['a'], ['b'], ['c', { job: 1 }]]);
   },
 );
+
+it('the error of a logger goes no further', async () => {
+  const warn = vi.fn(() => {
+    throw new Error('boom');
+  });
+  (await hostPlatform({ warn }, undefined)).logger.warn('a');
+  expect(warn).toHaveBeenCalledOnce();
+});

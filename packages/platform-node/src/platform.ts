@@ -54,7 +54,27 @@ export function nodePlatform(options: NodePlatformOptions = {}): NodePlatform {
     random: nodeRandom,
     hasher: nodeHasher,
     logger: toLogger(options.logger),
-    meter,
+    meter: meter === silentMeter ? meter : safeMeter(meter),
     compressor: nodeCompressor,
   };
+}
+
+/** The methods of a meter. `joined` belongs to the `GroupMeter` of `@smalti/raft`. */
+const METER_METHODS = ['count', 'gauge', 'observe', 'observeMany', 'joined'];
+
+/** Returns a meter that never throws, because measurements are taken in the middle of a node's work. */
+function safeMeter(meter: Meter): Meter {
+  const safe = { ...silentMeter };
+  for (const name of METER_METHODS) {
+    if (typeof Reflect.get(Object(meter), name) !== 'function') continue;
+    Reflect.set(safe, name, (...args: unknown[]): void => {
+      try {
+        const result: unknown = Reflect.apply(Reflect.get(meter, name), meter, args);
+        if (result instanceof Promise) result.catch(() => {});
+      } catch {
+        // The measurement is lost.
+      }
+    });
+  }
+  return safe;
 }

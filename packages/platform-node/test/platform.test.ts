@@ -142,3 +142,19 @@ describe('the logger', () => {
     ]);
   });
 });
+
+it('a meter receives its measurements, and its errors go no further', () => {
+  const fail = vi.fn(() => {
+    throw new Error('boom');
+  });
+  const { meter } = nodePlatform({ meter: { count: fail, gauge: fail, observe: fail } });
+  meter.count('a', 1);
+  meter.gauge('b', 2);
+  meter.observe('c', 3);
+  expect(fail.mock.calls).toEqual([
+    ['a', 1],
+    ['b', 2],
+    ['c', 3],
+  ]);
+  expect(meter.observeMany).toBeUndefined();
+});

@@ -85,10 +85,15 @@ export async function hostPlatform(
   };
   const sink = logger ?? host.console;
   // The console prints every argument, even `undefined` or an empty object.
-  const warn: Logger['warn'] = (message, fields) =>
-    sink === host.console && Object.keys(fields ?? {}).length === 0
-      ? sink.warn?.(message)
-      : sink.warn?.(message, fields);
+  const warn: Logger['warn'] = async (message, fields) => {
+    try {
+      await (sink === host.console && Object.keys(fields ?? {}).length === 0
+        ? sink.warn?.(message)
+        : sink.warn?.(message, fields));
+    } catch {
+      // The line is lost. A broken logger must not stop the client.
+    }
+  };
   return {
     clock: new WakefulClock(host),
     random,

@@ -1,5 +1,6 @@
 import type { Cursor } from '@smalti/core';
 import type { KvTracer } from '../service/index.ts';
+import { ignoringFailure } from './ignoring-failure.ts';
 import type { OpenTelemetryApi, OpenTelemetrySpan, OpenTelemetryTracer } from './open-telemetry.ts';
 
 /** The values of OpenTelemetry's `SpanKind` and `SpanStatusCode`. */
@@ -11,7 +12,7 @@ interface Ended {
   readonly at: Cursor;
 }
 
-/** Records a span, with its outcome, for each command. Spans never contain keys or values. */
+/** Records a span, with its outcome, for each command. Spans never contain keys or values. A failing tracer only loses its span. */
 export class CommandTracer implements KvTracer {
   readonly #tracer: OpenTelemetryTracer;
   readonly #api: OpenTelemetryApi | null;
@@ -36,11 +37,13 @@ export class CommandTracer implements KvTracer {
     const parent = traceParentOf(header);
     const api = this.#api;
     if (parent === null || api === null) return work();
-    const active = api.context.active();
-    // If the program instruments HTTP, the request already has a span.
-    if (api.trace.getSpan(active) !== undefined) return this.#follow(operation, KIND.internal, active, work);
-    const above = api.trace.setSpanContext(active, { ...parent, isRemote: true });
-    return this.#follow(operation, KIND.server, above, work);
+    const place = ignoringFailure(() => {
+      const active = api.context.active();
+      // If the program instruments HTTP, the request already has a span.
+      if (api.trace.getSpan(active) !== undefined) return { kind: KIND.internal, context: active };
+      return { kind: KIND.server, context: api.trace.setSpanContext(active, { ...parent, isRemote: true }) };
+    });
+    return place === undefined ? work() : this.#follow(operation, place.kind, place.context, work);
   }
 
   async #follow<Answer extends Ended>(
@@ -54,29 +57,30 @@ export class CommandTracer implements KvTracer {
       'db.operation.name': operation,
       'smalti.node': this.#node,
     };
-    const span = this.#tracer.startSpan(`smalti ${operation}`, { kind, attributes }, context);
+    const span = ignoringFailure(() =>
+      this.#tracer.startSpan(`smalti ${operation}`, { kind, attributes }, context),
+    );
+    if (span == null) return await work();
     try {
       const answer = await work();
-      span.setAttribute('smalti.outcome', 'done');
-      span.setAttribute('smalti.index', answer.at.index);
+      ignoringFailure(() => span.setAttribute('smalti.outcome', 'done'));
+      ignoringFailure(() => span.setAttribute('smalti.index', answer.at.index));
       return answer;
     } catch (error) {
       recordFailure(span, error);
       throw error;
     } finally {
-      span.end();
+      ignoringFailure(() => span.end());
     }
   }
 }
 
 function recordFailure(span: OpenTelemetrySpan, error: unknown): void {
-  const { code, outcome } = error as { readonly code?: unknown; readonly outcome?: unknown };
-  span.setAttribute(
-    'smalti.outcome',
-    outcome === 'not-applied' || outcome === 'unknown' ? outcome : 'failed',
-  );
-  span.setAttribute('error.type', typeof code === 'string' ? code : 'INTERNAL');
-  span.setStatus({ code: FAILED });
+  const { code, outcome } = Object(error) as { readonly code?: unknown; readonly outcome?: unknown };
+  const ending = outcome === 'not-applied' || outcome === 'unknown' ? outcome : 'failed';
+  ignoringFailure(() => span.setAttribute('smalti.outcome', ending));
+  ignoringFailure(() => span.setAttribute('error.type', typeof code === 'string' ? code : 'INTERNAL'));
+  ignoringFailure(() => span.setStatus({ code: FAILED }));
 }
 
 /** The remote parent span of a request, as defined by W3C Trace Context. */

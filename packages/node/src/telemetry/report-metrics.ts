@@ -1,4 +1,5 @@
 import type { Measured, Metric } from '../metrics/metric.ts';
+import { ignoringFailure } from './ignoring-failure.ts';
 import type { OpenTelemetryAttributes, OpenTelemetryMeter } from './open-telemetry.ts';
 import { SampledHistogram } from './sampled-histogram.ts';
 
@@ -51,5 +52,5 @@ export function reportMetrics(
   };
   const asked = [...observables.values()];
   meter.addBatchObservableCallback(observe, asked);
-  return () => meter.removeBatchObservableCallback(observe, asked);
+  return () => ignoringFailure(() => meter.removeBatchObservableCallback(observe, asked));
 }

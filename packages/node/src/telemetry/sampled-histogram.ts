@@ -1,4 +1,5 @@
 import type { Distribution } from '../metrics/distribution.ts';
+import { ignoringFailure } from './ignoring-failure.ts';
 import type { OpenTelemetryAttributes, OpenTelemetryMeter } from './open-telemetry.ts';
 
 /** The maximum number of observations recorded per collection, because each takes about a microsecond. */
@@ -28,7 +29,7 @@ export class SampledHistogram {
       if (count === 0) continue;
       const mean = ((sums[at] ?? 0) - (this.#sums[at] ?? 0)) / count;
       let owed = (this.#owed[at] ?? 0) + count * share;
-      for (; owed >= 1; owed--) this.#histogram.record(mean, attributes);
+      for (; owed >= 1; owed--) ignoringFailure(() => this.#histogram.record(mean, attributes));
       this.#owed[at] = owed;
     }
     this.#counts = [...counts];
