@@ -17,7 +17,8 @@ const loadProtocols = async () => (await import('@smalti/server')).protocols;
  *
  * Without `listen` the process is a group of one that opens no port and needs no key. If `data` is also omitted, everything is in memory.
  *
- * @throws SmaltiError `BAD_OPTION`, `ADDRESS_IN_USE`, `STORAGE_*`, `ABORTED`. After an error, nothing is left open.
+ * @throws SmaltiError `BAD_OPTION`, `ADDRESS_IN_USE`, `STORAGE_*`, `ABORTED`. After an error, nothing is left open, except that an
+ *   aborted start keeps its directory and ports until a pending `open` of the state machine has settled.
  */
 export function openSmalti(options?: Partial<MemberOptions> & { readonly machine?: never }): Promise<Smalti>;
 /** Starts this process as a member of a group that runs a state machine from `defineMachine`, with typed commands and queries. */

@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import { freeAddresses } from '@smalti/config/free-port';
 import { THOROUGH } from '@smalti/config/thorough';
 import { silentLogger } from '@smalti/core';
-import { afterAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { connectSmalti, type MachineContext, openSmalti } from '../src/index.ts';
 import { testCluster } from '../src/testing.ts';
 import { names, SIGNATURE as signature } from './hand-written-machine.ts';
@@ -126,10 +126,40 @@ describe('an opener as the machine', () => {
       logger,
     });
     await expect(opening).rejects.toMatchObject({ code: 'ABORTED' });
-    expect(await lockOf(data)).toBe('STORAGE_LOCKED');
+    expect(readFileSync(join(data, 'lock'), 'utf8')).toContain(`process ${process.pid}`);
+
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const retry = (signal?: AbortSignal) =>
+      openSmalti({ data, id: 'one', machine: names, logger, ...(signal && { signal }) });
+    const untilWaiting = async () => {
+      while (vi.getTimerCount() === 0) await nextTurn();
+    };
+    const tooEarly = retry().catch((error) => error);
+    await untilWaiting();
+    vi.advanceTimersByTime(5_000);
+    expect(await tooEarly).toMatchObject({
+      code: 'STORAGE_LOCKED',
+      message: expect.stringContaining('still held by an aborted start'),
+    });
+    await expect(retry(AbortSignal.abort())).rejects.toMatchObject({ code: 'ABORTED' });
+
+    const inTime = retry();
+    await untilWaiting();
+    vi.useRealTimers();
     finish();
-    await expect.poll(() => lockOf(data)).toBe('free');
+    await (await inTime).close();
     expect(close).toHaveBeenCalledOnce();
+  });
+
+  it('does not blame the machine for an abort before its open', async () => {
+    const open = vi.fn(() => names());
+    const opening = openSmalti({ machine: { signature, open }, signal: AbortSignal.abort(), logger });
+    await expect(opening).rejects.toMatchObject({
+      code: 'ABORTED',
+      message: expect.not.stringContaining('machine'),
+    });
+    expect(open).not.toHaveBeenCalled();
   });
 
   it('answers HTTP requests while it opens, and then serves a client that has only the codecs', async () => {

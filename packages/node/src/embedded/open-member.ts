@@ -19,7 +19,8 @@ export type Member<Machine extends AnyStateMachine = KvMachine> = KvNode<Machine
 /**
  * Makes this process a member of a group, opens the requested servers, and waits until the group can be read and written. For a new group,
  * a majority of its processes must be running.
- * @throws SmaltiError `BAD_OPTION`, `ADDRESS_IN_USE`, `STORAGE_*`, `ABORTED`. Nothing is left open after a failure.
+ * @throws SmaltiError `BAD_OPTION`, `ADDRESS_IN_USE`, `STORAGE_*`, `ABORTED`. Nothing is left open after a failure, except as the option
+ *   `signal` describes.
  */
 export async function openMember<Machine extends AnyStateMachine = KvMachine>(
   options: Partial<MemberOptions>,

@@ -41,6 +41,7 @@ import {
 } from '../telemetry/index.ts';
 import { brokerOf } from '../topics/index.ts';
 import { VERSION } from '../version.ts';
+import { awaitAbortedStarts, recordAbortedStart } from './aborted-starts.ts';
 import { awaitedPeers } from './awaited-peers.ts';
 import { broadcastEvents } from './broadcast-events.ts';
 import { checkDirectory, makeDirectory } from './data-directory.ts';
@@ -210,8 +211,8 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
    * Starts a node. The ports are bound before anything in the directory is touched. Resolves when the log is open; the node may still be
    * waiting for its peers.
    * @param signal aborts the wait for space on a full disk, and for the state machine's `open`. In the second case the node keeps its
-   *   directory and ports until `open` has settled, and then closes.
-   * @throws SmaltiError `ADDRESS_IN_USE`, `BAD_OPTION`, `STORAGE_*`, `MACHINE_FAILED`, `ABORTED`. Nothing is left running after a failure.
+   *   directory and ports until `open` has settled, and then closes. A later start that needs them waits for that.
+   * @throws SmaltiError `ADDRESS_IN_USE`, `BAD_OPTION`, `STORAGE_*`, `MACHINE_FAILED`, `ABORTED`. Nothing else is left running after a failure.
    */
   static async start<Machine extends AnyStateMachine = KvMachine>(
     settings: MemberSettings,
@@ -222,8 +223,11 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     deps: NodeParts = {},
   ): Promise<KvNode<Machine>> {
     const node = new KvNode<Machine>(settings, deps);
+    // Simulated nodes share no directories or ports with other nodes of the process.
+    const isReal = deps.ports === undefined;
     const start = async (): Promise<KvNode<Machine>> => {
       try {
+        if (isReal) await awaitAbortedStarts(settings, signal);
         checkDescriptor(node.machine.descriptor, 'state-machine');
         if (!deps.withoutMetrics)
           node.metrics = new (await import('../metrics/index.ts')).NodeMetrics(
@@ -237,7 +241,10 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
         throw error;
       }
     };
-    return await Promise.race([start(), node.#machineHost.abandoned]);
+    const started = start();
+    const { abandoned } = node.#machineHost;
+    if (isReal) abandoned.catch(() => recordAbortedStart(settings, started));
+    return await Promise.race([started, abandoned]);
   }
 
   opened(): Promise<void> {

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import {
   type AnyCheckedMachine,
   type AnyStateMachine,
+  abortedError,
   CheckedMachine,
   onAbort,
   SmaltiError,
@@ -55,7 +56,7 @@ export class MachineHost {
     await room(() => makeDirectory(directory, "the state machine's directory"));
     const aborted = () =>
       new SmaltiError('ABORTED', 'the start was aborted while the state machine was being opened');
-    if (signal?.aborted) throw aborted();
+    if (signal?.aborted) throw abortedError();
     const unlisten = onAbort([signal], () => this.#abandon(aborted()));
     this.machine = CheckedMachine.of(
       markUsed(await openMachine(opener, { id, directory }).finally(unlisten)),

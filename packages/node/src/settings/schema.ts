@@ -560,7 +560,7 @@ export const SETTINGS = {
       check: checks.withMethod('addEventListener', 'an AbortSignal, such as AbortSignal.timeout(30_000)'),
       ts: 'AbortSignal',
     },
-    help: 'Aborts the wait for the group, and closes everything that was opened.',
+    help: "Aborts the start, and closes what was opened. If a state machine's `open` is pending, the directory and ports stay held until it settles; a new start in this process waits up to 5 seconds for that.",
   },
   config: {
     flag: 'config',
