@@ -423,7 +423,7 @@ export class Link {
     if (this.#isPinged) {
       if (this.#silentMs >= failoverMs * this.#slowness) /* mark: drops-silent-node */ this.#dropSilent();
     } else if (this.#offlineSince !== null && now - this.#offlineSince >= failoverMs + pingMs) {
-      /* mark: drops-leaderless-node */ this.drop('the node has no leader');
+      /* mark: drops-leaderless-node */ this.drop('the node has no leader or is catching up');
     } else if (this.#silentMs >= (this.#offlineSince === null ? pingMs : 0)) {
       this.#isPinged = true;
       this.#silentMs = 0;

@@ -15,6 +15,7 @@ export * from './node/watched-leases.ts';
 export * from './overview/index.ts';
 export * from './plugins/index.ts';
 export { serveSchedules } from './schedules/schedule-service.ts';
+export { catchUpHint } from './service/catch-up-hint.ts';
 export * from './service/index.ts';
 export * from './service/listen.ts';
 export * from './settings/admin-token.ts';

@@ -93,3 +93,4 @@ export { foundFromRemains } from './recovery/found-from-remains.ts';
 export type { GroupStores } from './recovery/group-stores.ts';
 export { findRemains, type Remains, type RootOf } from './recovery/remains.ts';
 export { type FindRunningOptions, findRunning } from './recovery/running-members.ts';
+export { describeCatchUp } from './status/catch-up-text.ts';

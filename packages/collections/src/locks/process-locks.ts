@@ -96,7 +96,8 @@ export class ProcessLocks {
     } catch (error) {
       if (options.signal?.aborted !== true) drained.throwIfAborted();
       if (!(error instanceof SmaltiError) || error.code !== 'UNKNOWN_OUTCOME') throw error;
-      const text = `${terms.where}: timed out waiting for the group; the lock is released in case it was granted`;
+      const why = error.cause instanceof SmaltiError ? `; ${error.cause.message}` : '';
+      const text = `${terms.where}: timed out waiting for the group; the lock is released in case it was granted${why}`;
       throw new SmaltiError('TIMEOUT', text, { retryable: true, cause: error });
     }
   }

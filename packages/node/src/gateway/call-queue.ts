@@ -59,6 +59,8 @@ export interface CallQueueDeps<Command, Query, Result> {
   readonly clock: Pick<Clock, 'now' | 'setTimer'>;
   /** Bounds the memory of the waiting calls. A call that would exceed this limit fails with `OVERLOADED`. */
   readonly maxWaitingBytes: number;
+  /** Returns text to append to the message of a timeout. */
+  readonly timeoutHint?: () => string;
 }
 
 /** Sends commands and strong reads through one handle in call order. A call waits here until the group has capacity for it. */
@@ -225,7 +227,7 @@ export class CallQueue<Command, Query, Result> {
       this.#fail(call, gateway.errorOf(verdict));
       return;
     }
-    const text = `timed out after ${Math.round(now - call.calledAt)} ms waiting behind earlier calls; the call was not sent`;
+    const text = `timed out after ${Math.round(now - call.calledAt)} ms waiting behind earlier calls; the call was not sent${this.#deps.timeoutHint?.() ?? ''}`;
     const details = { reason: 'unanswered' };
     this.#fail(call, new GroupError('TIMEOUT', text, { outcome: outcomeOf(call), retryable: true, details }));
   }

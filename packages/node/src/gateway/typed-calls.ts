@@ -2,6 +2,7 @@ import type { Clock, SmaltiError, StateMachine } from '@smalti/core';
 import { type KvCommand, type KvQuery, type KvResult, READ_BARRIER } from '@smalti/keyspace';
 import type { Answer, CallOptions, Consistency, Executed, Group, GroupHandle } from '@smalti/raft';
 import { processHeap } from '../memory/index.ts';
+import { catchUpHint } from '../service/catch-up-hint.ts';
 import { CallQueue } from './call-queue.ts';
 import type { Gateway } from './gateway.ts';
 
@@ -48,7 +49,13 @@ export class TypedCalls<Command = KvCommand, Query = KvQuery, Result = KvResult>
     maxWaitingBytes = processHeap.limit * WAITING_SHARE,
   ) {
     const queueOn = (handle: GroupHandle<Command, Query, Result>) =>
-      new CallQueue({ gateway, handle, clock, maxWaitingBytes });
+      new CallQueue({
+        gateway,
+        handle,
+        clock,
+        maxWaitingBytes,
+        timeoutHint: () => catchUpHint(group.status()),
+      });
     this.#gateway = gateway;
     this.#group = group;
     this.#clock = clock;

@@ -1,5 +1,6 @@
 import { type Clock, invariant, SmaltiError } from '@smalti/core';
 import type { Platform } from '@smalti/raft';
+import { catchUpHint } from '../service/catch-up-hint.ts';
 import type { AnyGroup, KvCheckpoints } from '../service/index.ts';
 import type { WatchedLeases } from './watched-leases.ts';
 
@@ -49,7 +50,7 @@ async function followProgress(
     if (waitsForOthers || stage !== last.stage) last = { stage, at: clock.now() };
     else if (clock.now() - last.at >= timeoutMs) {
       const message = `timed out: the checkpoint made no progress for ${timeoutMs} ms; check the disk and the log of this node`;
-      throw new SmaltiError('TIMEOUT', message);
+      throw new SmaltiError('TIMEOUT', message + catchUpHint(group.status()));
     }
   }
 }
@@ -59,7 +60,9 @@ async function readBarrier(group: AnyGroup, clock: Clock, timeoutMs: number): Pr
   invariant(group.readBarrier !== undefined, 'the group of a node has a read barrier');
   const late = new AbortController();
   const message = `timed out after ${timeoutMs} ms waiting for a majority of the voters, which a checkpoint needs`;
-  const timer = clock.setTimer(timeoutMs, () => late.abort(new SmaltiError('TIMEOUT', message)));
+  const timer = clock.setTimer(timeoutMs, () =>
+    late.abort(new SmaltiError('TIMEOUT', message + catchUpHint(group.status()))),
+  );
   try {
     await group.readBarrier({ signal: late.signal, timeoutMs });
   } catch (error) {

@@ -52,7 +52,11 @@ class Bench {
           this.#send(query, (error, value) => (error === null ? resolve(value) : reject(error)), options),
         ),
       handle: () => group,
-      status: () => ({ machineVersion: { inForce: this.version } }),
+      status: () => ({
+        machineVersion: { inForce: this.version },
+        applied: { index: 0 },
+        committed: { index: 0 },
+      }),
       when: { reaches: () => new Promise(() => {}) },
     };
     this.gateway = new Gateway({

@@ -38,7 +38,17 @@ describe('why a node is not online', () => {
     [
       'it has much to apply',
       status({ leader: 'n2', applied: { index: 5 }, committed: { index: 9 }, refusals: [refused] }),
-      'it has applied 5 of 9 entries',
+      'it has applied 5 of 9 entries, and is catching up',
+    ],
+    [
+      'it fetches a checkpoint',
+      status({
+        leader: 'n2',
+        sync: {
+          session: { strategy: 'auto-sync', progress: { phase: 'fetching', bytesDone: 4, bytesTotal: 9 } },
+        },
+      }),
+      'it is catching up with auto-sync: fetching, 4 of 9 bytes',
     ],
     [
       'its leader has committed nothing yet',

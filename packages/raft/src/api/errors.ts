@@ -54,7 +54,7 @@ function commandError(
  *
  * @param refusal the most recent refused connection.
  * @param founding the condition that bootstrap is waiting for.
- * @param absence a description of the missing voters, if too few are connected.
+ * @param absence a description of the missing voters if too few are connected, and of a catch-up.
  */
 export function offlineReasonOf(
   refusal: Refusal | null,
@@ -70,20 +70,32 @@ export function offlineReasonOf(
   return new SmaltiError(code, state === null ? text : `${state}; ${text}`, facts);
 }
 
+/** Returns the reason why calls wait on a node that has a leader, but is behind it. */
+export function catchingUp(text: string): SmaltiError {
+  return new SmaltiError('OFFLINE', text, { retryable: true, details: { isCatchingUp: true } });
+}
+
 /** Creates an error, and adds `why` to its message and as its cause. */
-function because(code: ErrorCode, text: string, outcome: Outcome, why: SmaltiError | null): GroupError {
+export function because(
+  code: ErrorCode,
+  text: string,
+  outcome: Outcome,
+  why: SmaltiError | null,
+): GroupError {
   return why === null
     ? callError(code, text, outcome)
     : callError(code, `${text}; ${why.message}`, outcome, why);
 }
 
 export function offline(why: SmaltiError | null): GroupError {
-  const text = 'timed out waiting for a leader; the command was not sent';
+  const awaited = why?.details.isCatchingUp === true ? 'this node to catch up' : 'a leader';
+  const text = `timed out waiting for ${awaited}; the command was not sent`;
   return because('OFFLINE', text, 'not-applied', why);
 }
 
-export function unconfirmed(why: SmaltiError | null): GroupError {
-  const text = `timed out waiting for a leader to confirm the read; try again${why === null ? '' : `; ${why.message}`}`;
+/** A strong read has timed out. @param awaited completes "waiting for". */
+export function unanswered(awaited: string, why: SmaltiError | null): GroupError {
+  const text = `timed out waiting for ${awaited}; try again${why === null ? '' : `; ${why.message}`}`;
   const details = { reason: 'unanswered' };
   return new GroupError('TIMEOUT', text, { retryable: true, cause: why ?? undefined, details });
 }

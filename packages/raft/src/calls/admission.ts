@@ -1,6 +1,6 @@
 import { type Clock, type Outcome, SmaltiError } from '@smalti/core';
 import { DEFAULT_TIMEOUT_MS } from '../api/defaults.ts';
-import { callError, Overloaded, retryAfter } from '../api/errors.ts';
+import { because, Overloaded, retryAfter } from '../api/errors.ts';
 import type { ReadyOptions } from '../api/group.ts';
 import type { Limits } from '../api/options.ts';
 import { atOnce, waitFor } from '../api/wait-for.ts';
@@ -127,6 +127,7 @@ interface Waiter {
  * A handle's commands and reads share one limit. The group counts them separately, so that a backlog of commands does not block reads.
  */
 export class Admission {
+  readonly #offlineReason: () => SmaltiError | null;
   readonly #clock: Clock;
   readonly #ofHandle: Bounds;
   readonly #ofGroup: Bounds;
@@ -139,9 +140,16 @@ export class Admission {
   /** Whether the backlog of uncommitted entries was full at the end of the last event loop turn. */
   #isFull = false;
 
-  constructor(clock: Clock, limits: Limits, backlog: Pick<Backlog, 'isFull' | 'refusal' | 'late'>) {
+  /** @param offlineReason explains a timeout. */
+  constructor(
+    clock: Clock,
+    limits: Limits,
+    backlog: Pick<Backlog, 'isFull' | 'refusal' | 'late'>,
+    offlineReason: () => SmaltiError | null = () => null,
+  ) {
     this.#backlog = backlog;
     this.#clock = clock;
+    this.#offlineReason = offlineReason;
     this.#ofHandle = new Bounds(limits, 'maxHandlePending', 'maxHandleBytes');
     this.#ofGroup = new Bounds(limits, 'maxPending', 'maxPendingBytes');
     this.#commands = new Waiting(clock);
@@ -283,10 +291,11 @@ export class Admission {
   /** Resolves when the handle has capacity for a command. Waiters are served in order. */
   ready({ share }: HandleCalls, options: ReadyOptions): Promise<void> {
     const late = (): SmaltiError =>
-      callError(
+      because(
         'TIMEOUT',
         `timed out after ${options.timeoutMs} ms waiting for space in the command queue`,
         'none',
+        this.#offlineReason(),
       );
     return waitFor<void>(this.#clock, options, { outcome: 'none', late }, (resolve, reject) => {
       const { bytes = 0 } = options;

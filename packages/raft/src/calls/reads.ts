@@ -1,6 +1,6 @@
 import { type Index, onAbort, type SmaltiError } from '@smalti/core';
 import { DEFAULT_TIMEOUT_MS } from '../api/defaults.ts';
-import { aborted, unconfirmed } from '../api/errors.ts';
+import { aborted, unanswered } from '../api/errors.ts';
 import type { CallOptions } from '../api/options.ts';
 import type { GroupContext } from '../group/context.ts';
 import type { Admission } from './admission.ts';
@@ -11,6 +11,8 @@ import type { HandleCalls, OrderedRead } from './handle-calls.ts';
 interface Read extends OrderedRead {
   readonly calls: HandleCalls;
   readonly deadline: number;
+  /** The index that the leader has confirmed; null until then. */
+  awaitedIndex: Index | null;
   unlisten: (() => void) | null;
 }
 
@@ -52,7 +54,7 @@ export class Reads {
     this.#deadlines = new Deadlines(
       context.platform.clock,
       () => this.#open,
-      (read) => read.fail(unconfirmed(context.offlineReason())),
+      (read) => read.fail(unanswered(this.#awaitedBy(read), context.offlineReason())),
     );
   }
 
@@ -102,6 +104,7 @@ export class Reads {
         calls.run();
       },
       deadline: this.#deadlines.in(options.timeoutMs ?? DEFAULT_TIMEOUT_MS),
+      awaitedIndex: null,
       unlisten: null,
     };
     this.#open.add(read);
@@ -131,6 +134,7 @@ export class Reads {
     const reads = this.#asked.get(id);
     if (reads === undefined) return;
     this.#asked.delete(id);
+    for (const read of reads) read.awaitedIndex = index;
     if (index <= this.#context.applied().index) this.#confirm(reads);
     else this.#ahead.push({ index, reads });
     if (this.#ahead.length >= this.#sweepAt) {
@@ -172,6 +176,12 @@ export class Reads {
 
   close(): void {
     this.#deadlines.close();
+  }
+
+  #awaitedBy({ confirmed, awaitedIndex }: Read): string {
+    if (confirmed) return 'earlier calls of the same handle, which the read must follow';
+    if (awaitedIndex === null) return 'a leader to confirm the read';
+    return `this node to apply entry ${awaitedIndex}, which the read must include`;
   }
 
   #confirm(reads: readonly Read[]): void {

@@ -81,7 +81,7 @@ export interface GroupContext {
   readonly consensus: Consensus;
   /** The last entry that was applied on this node. */
   applied(): Cursor;
-  /** Returns the likely reason why this node has no leader; null if it has one, or the reason is unknown. */
+  /** Returns the likely reason why calls wait on this node, such as a missing leader or a catch-up; null if none is known. */
   offlineReason(): SmaltiError | null;
   /**
    * Appends the drafts and returns their entries, or null if this node does not lead or is transferring leadership.

@@ -16,7 +16,7 @@ import {
   toIndex,
 } from '@smalti/core';
 import type { Checkpoints, TakenCheckpoint } from '../api/checkpoints.ts';
-import { callError, indexPassed } from '../api/errors.ts';
+import { because, callError, indexPassed } from '../api/errors.ts';
 import type { EventOptions, GroupEvent } from '../api/events.ts';
 import type { CommandOutcome, Group, GroupHandle, SessionOptions } from '../api/group.ts';
 import type { GroupMemory } from '../api/memory.ts';
@@ -171,7 +171,7 @@ export class GroupFacade<Command, Query, Result>
     if (runtime.machine.isChanging) return Promise.resolve().then(() => this.at(index, read, options));
     const late = (): SmaltiError => {
       const text = `timed out after ${options.timeoutMs} ms waiting for index ${index} to be applied; the applied index is ${runtime.applied().index}`;
-      return callError('TIMEOUT', text, 'none');
+      return because('TIMEOUT', text, 'none', runtime.offlineReason());
     };
     return waitFor<T>(this.#clock, options, { outcome: 'none', late }, (resolve, reject) => {
       const wanted = toIndex(index);

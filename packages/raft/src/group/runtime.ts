@@ -17,7 +17,7 @@ import {
 } from '@smalti/core';
 import type { GroupMessage } from '@smalti/wire';
 import type { GroupLimits } from '../api/defaults.ts';
-import { cannotBegin, offlineReasonOf, skipRefused } from '../api/errors.ts';
+import { cannotBegin, catchingUp, offlineReasonOf, skipRefused } from '../api/errors.ts';
 import type { Platform, Role } from '../api/options.ts';
 import type { SkipOptions, SkippedCommand } from '../api/skips.ts';
 import type { Position } from '../api/when.ts';
@@ -46,6 +46,7 @@ import { Membership } from '../members/membership.ts';
 import { Presences } from '../members/presences.ts';
 import { runAudited } from '../members/run-audited.ts';
 import { Age } from '../status/age.ts';
+import { describeCatchUp } from '../status/catch-up-text.ts';
 import { GroupEvents, type GroupNow } from '../status/events.ts';
 import { Health } from '../status/health.ts';
 import { NodeState } from '../status/node-state.ts';
@@ -142,7 +143,7 @@ export class GroupRuntime implements GroupComponents, GroupNow {
     this.retry = new Retry(clock, options.timing.heartbeatMs / 2, () => this.release());
     this.nodeState = new NodeState(this.events, log.last);
     this.backlog = new Backlog(clock, limits);
-    this.admission = new Admission(clock, limits, this.backlog);
+    this.admission = new Admission(clock, limits, this.backlog, () => this.offlineReason());
     this.ended = new EndedCalls(this);
     platform.meter.gauge('group.max_pending_bytes', limits.maxPendingBytes);
     this.commands = new Commands(options.boot, this, this.admission, options.preparer);
@@ -219,11 +220,26 @@ export class GroupRuntime implements GroupComponents, GroupNow {
 
   offlineReason(): SmaltiError | null {
     const unsafe = this.online ? this.membership.readiness.reason : this.ownCluster.foreignPeers.suspension;
+    const catchUp = this.#catchUpText();
+    const hasLeader = this.nodeState.leader !== null;
+    if (catchUp !== null && hasLeader) return catchingUp(unsafe === null ? catchUp : `${catchUp}; ${unsafe}`);
     if (unsafe !== null) return new SmaltiError('OFFLINE', unsafe, { retryable: true });
     if (this.online) return null;
     const isThere = (key: MemberKey): boolean => key === this.self || this.bonds.get(key) !== undefined;
     const absence = absenceIn(this.consensus.configuration, isThere);
-    return offlineReasonOf(this.bonds.lastRefusal, this.ownCluster.founding, absence);
+    const state = absence === null || catchUp === null ? (absence ?? catchUp) : `${absence}; ${catchUp}`;
+    return offlineReasonOf(this.bonds.lastRefusal, this.ownCluster.founding, state);
+  }
+
+  #catchUpText(): string | null {
+    const { view } = this.consensus;
+    if (view === null || this.health.machineFailed) return null;
+    const own = this.nodeState.position('committed');
+    // A follower's commit index cannot pass the end of its log, so the leader's may be higher.
+    const committed = view.announced > own.index ? { ...own, index: view.announced } : own;
+    const sync = this.sync?.status() ?? null;
+    const text = describeCatchUp({ sync, applied: this.applied(), committed, machineFailure: null });
+    return text === null ? null : `this node is ${text}${view.full ? ', and its disk is full' : ''}`;
   }
 
   propose(

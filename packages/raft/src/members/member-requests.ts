@@ -11,7 +11,7 @@ import {
 } from '@smalti/core';
 import { type GroupMessage, MAX_ADDRESSES } from '@smalti/wire';
 import { DEFAULT_TIMEOUT_MS } from '../api/defaults.ts';
-import { callError } from '../api/errors.ts';
+import { because } from '../api/errors.ts';
 import type { CallOptions } from '../api/options.ts';
 import { waitFor } from '../api/wait-for.ts';
 import { type ChangeRefusal, isNamed, type MemberChange } from '../engine/membership.ts';
@@ -97,7 +97,10 @@ const MAX_BEGUN = 1_024;
  * repeated periodically until the leader confirms it or refuses it permanently.
  */
 export class MemberRequests {
-  readonly #context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'send' | 'wake'>;
+  readonly #context: Pick<
+    GroupContext,
+    'self' | 'platform' | 'consensus' | 'send' | 'wake' | 'offlineReason'
+  >;
   readonly #places: MemberPlaces;
   readonly #planner: Pick<ChangePlanner, 'serve' | 'successor'>;
   readonly #departures: DepartureQueue;
@@ -110,7 +113,7 @@ export class MemberRequests {
   #ids = 0;
 
   constructor(
-    context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'send' | 'wake'>,
+    context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'send' | 'wake' | 'offlineReason'>,
     everyMs: number,
     places: MemberPlaces,
     planner: Pick<ChangePlanner, 'serve' | 'successor'>,
@@ -139,7 +142,12 @@ export class MemberRequests {
     const { timeoutMs = DEFAULT_TIMEOUT_MS } = options;
     let last = 'no leader responded';
     const late = (): SmaltiError =>
-      callError('TIMEOUT', `timed out, and may still take effect: ${last}`, 'unknown');
+      because(
+        'TIMEOUT',
+        `timed out, and may still take effect: ${last}`,
+        'unknown',
+        this.#context.offlineReason(),
+      );
     const { clock } = this.#context.platform;
     return waitFor(clock, { ...options, timeoutMs }, { outcome: 'unknown', late }, (resolve, reject) => {
       this.#ids += 1;

@@ -19,7 +19,7 @@ export interface GroupNow {
   readonly online: boolean;
   /** True if this node is online and it is safe to stop another one. */
   readonly safe: boolean;
-  /** Returns the likely reason why this node is offline; null if it is online, or the reason is unknown. */
+  /** Returns the likely reason why this node is offline or behind; null if none is known. */
   offlineReason(): SmaltiError | null;
   /** The error that stopped the state machine, or null. */
   readonly machineFailure: SmaltiError | null;

@@ -6,7 +6,7 @@ import {
   type SmaltiError,
   type Timer,
 } from '@smalti/core';
-import { callError } from '../api/errors.ts';
+import { because } from '../api/errors.ts';
 import type { CallOptions } from '../api/options.ts';
 
 /** The source and options of a stream. */
@@ -14,6 +14,8 @@ export interface Source<T> {
   readonly clock: Clock;
   /** `timeoutMs` is how long each `next` waits. */
   readonly options: CallOptions;
+  /** Explains a timeout. */
+  readonly offlineReason?: () => SmaltiError | null;
   /** True if `begin` gives the current state first. Such a stream misses nothing by subscribing only at the first `next`. */
   readonly startsWithState?: boolean;
   /**
@@ -68,7 +70,8 @@ class StreamBuffer<T> implements IteratorSource<T> {
       const { timeoutMs } = options;
       const expire = (): void => {
         this.#waiters = this.#waiters.filter((other) => other !== waiter);
-        reject(callError('TIMEOUT', `timed out after ${timeoutMs} ms waiting for the next item`, 'none'));
+        const text = `timed out after ${timeoutMs} ms waiting for the next item`;
+        reject(because('TIMEOUT', text, 'none', this.#source.offlineReason?.() ?? null));
       };
       const timer = timeoutMs === undefined ? null : (clock.continuous ?? clock).setTimer(timeoutMs, expire);
       const waiter = { resolve, reject, timer };

@@ -162,6 +162,7 @@ export class GroupWhen implements When {
     return streamOf<T>({
       clock: this.#clock,
       options,
+      offlineReason: () => this.#now.offlineReason(),
       startsWithState: position === null,
       keep: newest,
       begin: (give, end) => {

@@ -31,6 +31,39 @@ function oneHandle() {
 }
 
 describe('strong reads of one handle', () => {
+  it('name what they were waiting for when they time out', async () => {
+    const sim = new Simulation();
+    const { clock } = sim.node('n').ports;
+    const admission = new Admission(clock, limitsOf(), {
+      isFull: false,
+      refusal: () => null,
+      late: () => null,
+    });
+    const applied = () => ({ index: 0 as Index, term: 0 as Term });
+    const context = { platform: { clock } as never, applied, offlineReason: () => null, wake: () => {} };
+    const reads = new Reads(context, admission, () => {});
+    const calls = new HandleCalls();
+    const failures = [300, 200, 100].map((timeoutMs) => {
+      const failure = new Promise((resolve) =>
+        reads.open(
+          calls,
+          { timeoutMs },
+          () => resolve('answered'),
+          ({ message }) => resolve(message),
+        ),
+      );
+      reads.flush();
+      return failure;
+    });
+    reads.ready(2, 7 as Index);
+    reads.ready(3, 0 as Index);
+    expect(await sim.complete(Promise.all(failures))).toEqual([
+      expect.stringContaining('a leader to confirm'),
+      expect.stringContaining('this node to apply entry 7'),
+      expect.stringContaining('earlier calls'),
+    ]);
+  });
+
   it('are not blocked by an earlier read that was abandoned', () => {
     const { asked, reads, told, open } = oneHandle();
     const stop = new AbortController();

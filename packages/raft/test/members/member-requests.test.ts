@@ -46,6 +46,7 @@ function requestsOf(first: MemberKey | null, tickets = {}): MemberRequests {
       },
     },
     send: (to: MemberKey, body: GroupMessage) => output.push([to, body]) > 0,
+    offlineReason: () => null,
     wake: () => {},
   };
   const places = {

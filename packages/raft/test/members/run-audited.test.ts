@@ -56,7 +56,14 @@ it('the leader audits a node’s own request once, but not an operation from ano
     },
   };
   const { ports } = new Simulation().node('a');
-  const context = { self: key('a'), platform: ports as never, consensus, send: () => true, wake: () => {} };
+  const context = {
+    self: key('a'),
+    platform: ports as never,
+    consensus,
+    send: () => true,
+    offlineReason: () => null,
+    wake: () => {},
+  };
   const places = {
     bonded: () => [],
     isOlder: () => false,
