@@ -12,12 +12,12 @@ import {
 } from '@smalti/client/internal';
 import { DecodeError, SmaltiError, type Timer } from '@smalti/core';
 import { Fifo } from '@smalti/keyspace';
-import { usesKeyspace } from '@smalti/node/internal';
+import { catchUpHint, usesKeyspace } from '@smalti/node/internal';
 import { transferMs } from '../shares/costs.ts';
 import type { Tenant } from '../shares/tenant.ts';
 import { callErrorOf } from './call-codec.ts';
 import { ClientCalls, protocolError } from './client-calls.ts';
-import type { ClientContext, Outbox } from './client-context.ts';
+import { type ClientContext, dismissalOf, type Outbox } from './client-context.ts';
 import { ClientRights, overloaded } from './client-rights.ts';
 import { ClientTopics } from './client-topics.ts';
 import { ClientViews } from './client-views.ts';
@@ -282,6 +282,8 @@ export class ClientConnection implements Outbox {
       const text = `the client supports protocol versions ${hello.minVersion} to ${hello.maxVersion}, but this node supports version ${PROTOCOL_VERSION}: upgrade the older one`;
       throw new SmaltiError('VERSION_MISMATCH', text);
     }
+    // A failed upgrade could not carry the reason, because browsers hide it from a page.
+    if (this.#context.renewals.ended.aborted) throw dismissalOf(this.#context);
     this.#state = 'greeting';
     this.#admit(hello).catch((error: unknown) => this.end(callErrorOf(error)));
   }
@@ -292,11 +294,20 @@ export class ClientConnection implements Outbox {
     this.#isAuthenticated = true;
     this.#checkCluster(hello);
     await this.#context.group.when.reaches('applied', hello.seen, { timeoutMs: CATCH_UP_MS }).catch(() => {
-      throw new SmaltiError('OFFLINE', `the node has not applied log index ${hello.seen}`);
+      throw this.#whyBehind(hello.seen);
     });
     if (this.hasEnded) return;
     this.#state = 'open';
     this.#welcome();
+  }
+
+  /** Explains to an authenticated client why this node has not applied the index that the client has seen. */
+  #whyBehind(seen: number): SmaltiError {
+    const { renewals, group } = this.#context;
+    if (renewals.ended.aborted) return dismissalOf(this.#context);
+    const status = group.status();
+    const why = status.trouble === null ? catchUpHint(status) : `; ${status.trouble}`;
+    return new SmaltiError('OFFLINE', `the node has not applied log index ${seen}${why}`);
   }
 
   #welcome(): void {

@@ -1,5 +1,5 @@
 import type { OutgoingReply } from '@smalti/client/internal';
-import type { Clock, Random, SmaltiError } from '@smalti/core';
+import { type Clock, type Random, SmaltiError } from '@smalti/core';
 import { type Access, gatewayOf, type NodeService, TypedCalls } from '@smalti/node/internal';
 import type { Group } from '@smalti/raft';
 import type { Shares } from '../shares/shares.ts';
@@ -24,6 +24,20 @@ export interface ClientContext {
 export function clientContextOf(deps: Omit<ClientContext, 'renewals' | 'limitedRenewals'>): ClientContext {
   const newQueue = () => new TypedCalls(deps.group, gatewayOf<unknown>(deps.service), deps.clock);
   return { ...deps, renewals: newQueue(), limitedRenewals: newQueue() };
+}
+
+/**
+ * Returns the error that sends a client to another node, because this node is stopping or its group has ended. It names only the kind of
+ * cause, because the client may not have authenticated.
+ */
+export function dismissalOf({ renewals, group }: ClientContext): SmaltiError {
+  const { reason } = renewals.ended;
+  const code = reason instanceof SmaltiError ? reason.code : 'GROUP_CLOSED';
+  const because = (text: string) => new SmaltiError('OFFLINE', text);
+  if (code === 'MACHINE_FAILED') return because('the state machine has failed on the node: see its log');
+  if (group.status().removed) return because('the node was removed from its cluster: use other addresses');
+  if (code === 'GROUP_CLOSED') return because('the node is stopping');
+  return because(`the node has stopped after a fatal error (${code}): see its log`);
 }
 
 /** The sending side of one connection. */

@@ -2,13 +2,13 @@ import { randomBytes } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { FRAME_BYTES, MAX_HELLO_BYTES } from '@smalti/client/internal';
-import { onAbort, SmaltiError } from '@smalti/core';
+import { onAbort } from '@smalti/core';
 import { type Access, type NodeService, processHeap } from '@smalti/node/internal';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { processClock } from '../shares/process-clock.ts';
 import { largestOf, type Shares } from '../shares/shares.ts';
 import { ClientConnection } from './client-connection.ts';
-import { type ClientContext, clientContextOf } from './client-context.ts';
+import { type ClientContext, clientContextOf, dismissalOf } from './client-context.ts';
 import { keepAlive } from './keep-alive.ts';
 
 const HELLO_TIMEOUT_MS = 10_000;
@@ -60,11 +60,6 @@ export class ClientEndpoint {
     onAbort([this.#context.renewals.ended], () => this.drain());
   }
 
-  /** False once the group has ended on this node. */
-  get isServing(): boolean {
-    return !this.#context.renewals.ended.aborted;
-  }
-
   upgrade(request: IncomingMessage, raw: Socket, head: Buffer): void {
     this.#server.handleUpgrade(request, raw, head, (socket) => this.#serve(socket, raw));
   }
@@ -82,8 +77,8 @@ export class ClientEndpoint {
 
   /** Asks all clients to move to another node. */
   drain(): void {
-    for (const connection of this.#clients.keys())
-      connection.end(new SmaltiError('OFFLINE', 'the node is stopping'));
+    const reason = dismissalOf(this.#context);
+    for (const connection of this.#clients.keys()) connection.end(reason);
   }
 
   close(): void {

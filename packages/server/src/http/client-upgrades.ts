@@ -84,7 +84,7 @@ export class ClientUpgrades {
     }
     const { ClientEndpoint } = await import('../client/client-endpoint.ts');
     const { group } = this.#service;
-    if (group === null || this.#isDraining || this.#endpoint?.isServing === false)
+    if (group === null || this.#isDraining)
       throw new HttpError(
         503,
         'OFFLINE',

@@ -1,7 +1,13 @@
 import type { ClientSocket } from '@smalti/client/internal';
-import { onAbort, SmaltiError } from '@smalti/core';
+import { onAbort } from '@smalti/core';
 import type { NodeParts, ProtocolDeps, ProtocolServer } from '@smalti/node/internal';
-import { ClientConnection, type ClientContext, clientContextOf, Shares } from '@smalti/server/internal';
+import {
+  ClientConnection,
+  type ClientContext,
+  clientContextOf,
+  dismissalOf,
+  Shares,
+} from '@smalti/server/internal';
 import type { Accept } from './test-sockets.ts';
 
 const DEFAULT_COMMAND_BYTES = 4 * 1024 * 1024;
@@ -25,7 +31,8 @@ export class TestEndpoint implements ProtocolServer {
 
   readonly accept: Accept = (socket: ClientSocket) => {
     const context = this.#serving();
-    if (context === null || this.#isFull) return null;
+    if (context instanceof Error) return context;
+    if (this.#isFull) return new Error('the node has reached its limit of connections');
     const { nextTurn } = this.#ports.scheduler;
     const connection = new ClientConnection(context, {
       remoteAddress: this.boundTo,
@@ -72,8 +79,9 @@ export class TestEndpoint implements ProtocolServer {
 
   async close(): Promise<void> {
     this.#isDraining = true;
-    for (const connection of this.#connections)
-      connection.end(new SmaltiError('OFFLINE', 'the node is stopping'));
+    if (this.#context === null) return;
+    const reason = dismissalOf(this.#context);
+    for (const connection of this.#connections) connection.end(reason);
   }
 
   get #isFull(): boolean {
@@ -81,10 +89,12 @@ export class TestEndpoint implements ProtocolServer {
     return [...this.#connections].filter(({ hasEnded }) => !hasEnded).length >= maxHttpConnections;
   }
 
-  /** Returns null while the node starts or stops. */
-  #serving(): ClientContext | null {
+  /** Returns the reason instead if the node serves no clients. */
+  #serving(): ClientContext | Error {
     const { service, access, settings } = this.#deps;
-    if (service.group === null || this.#isDraining) return null;
+    if (this.#isDraining)
+      return this.#context ? dismissalOf(this.#context) : new Error('the node is stopping');
+    if (service.group === null) return new Error('the node is starting');
     if (this.#context === null) {
       const { maxCommandBytes = DEFAULT_COMMAND_BYTES } = settings.limits;
       const { clock, random } = this.#ports;

@@ -2,8 +2,8 @@ import type { ClientSocket, SocketEvents } from '@smalti/client/internal';
 import type { SimNode, SimProcess } from '@smalti/simulator';
 import type { VirtualTime } from './virtual-time.ts';
 
-/** Serves a new connection, and returns the callbacks of the server's end. Null refuses the connection. */
-export type Accept = (socket: ClientSocket) => Omit<SocketEvents, 'opened'> | null;
+/** Serves a new connection, and returns the callbacks of the server's end. An error refuses the connection, and reaches the client. */
+export type Accept = (socket: ClientSocket) => Omit<SocketEvents, 'opened'> | Error;
 
 /** One end of a connection. `events` is null before the server has accepted, and after the end has closed. */
 interface End {
@@ -37,32 +37,33 @@ export class TestSockets {
     const near: End = { process, events };
     const listener = this.#listeners.get(address);
     if (listener?.process.alive !== true) {
-      process.post(0, 'socket refused', () => closeEnd(near));
+      process.post(0, 'socket refused', () => closeEnd(near, new Error('the node is not running')));
       this.#time.wake();
       return { send() {}, close() {} };
     }
     const far: End = { process: listener.process, events: null };
     const ends = [near, far] as const;
     this.#connections.add(ends);
+    const close = (from: End, to: End, refusal?: Error): void =>
+      this.#carry(from, to, 0, () => {
+        closeEnd(to, refusal);
+        this.#carry(to, from, 0, () => {
+          this.#connections.delete(ends);
+          closeEnd(from);
+        });
+      });
     const socketOf = (from: End, to: End): ClientSocket => ({
       send: (bytes) => {
         const copy = new Uint8Array(bytes);
         this.#carry(from, to, copy.length, () => to.events?.received(copy));
       },
-      close: () =>
-        this.#carry(from, to, 0, () => {
-          closeEnd(to);
-          this.#carry(to, from, 0, () => {
-            this.#connections.delete(ends);
-            closeEnd(from);
-          });
-        }),
+      close: () => close(from, to),
     });
     this.#carry(near, far, 0, () => {
-      const socket = socketOf(far, near);
-      far.events = listener.accept(socket);
-      if (far.events === null) socket.close();
-      else this.#carry(far, near, 0, () => near.events !== null && events.opened());
+      const accepted = listener.accept(socketOf(far, near));
+      if (accepted instanceof Error) return close(far, near, accepted);
+      far.events = accepted;
+      this.#carry(far, near, 0, () => near.events !== null && events.opened());
     });
     return socketOf(near, far);
   }
@@ -75,8 +76,8 @@ export class TestSockets {
   }
 }
 
-function closeEnd(end: End): void {
+function closeEnd(end: End, refusal?: Error): void {
   const { events } = end;
   end.events = null;
-  events?.closed();
+  events?.closed(refusal);
 }

@@ -112,7 +112,7 @@ export function redisProtocols({ sockets, time }: TestHosts, id: string): Partia
       const server = (await protocols.resp(deps)) as RespServer;
       let isDraining = false;
       sockets.listen(time.simulation.node(id), `${id}:6379`, (end) => {
-        if (isDraining) return null;
+        if (isDraining) return new Error('the node is stopping');
         const socket = new ServerSocket(end);
         server.serve(socket as unknown as Socket);
         return {

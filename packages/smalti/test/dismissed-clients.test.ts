@@ -1,0 +1,46 @@
+import { silentLogger as logger } from '@smalti/core';
+import { expect, it } from 'vitest';
+import { connectSmalti, openSmalti } from '../src/index.ts';
+import { testCluster } from '../src/testing.ts';
+import { names } from './hand-written-machine.ts';
+
+const machine = () =>
+  names((_, set) => ({
+    apply(name: string) {
+      if (name === 'bad') throw new Error('a secret');
+      return set.add(name).size;
+    },
+  }));
+const failedMachine = (code: string) => ({
+  code,
+  message: expect.stringMatching(/^(?!.*a secret).*the state machine has failed on the node/),
+});
+
+it('a node whose state machine has failed tells that to old and new connections, without the error', async () => {
+  await using member = await openSmalti({ http: '127.0.0.1:0', machine, logger });
+  const address = `${member.servers.http}`;
+  await using client = await connectSmalti(address, { machine, logger });
+  const options = { timeoutMs: 500 };
+  await expect(client.execute('bad', options)).rejects.toMatchObject(failedMachine('UNKNOWN_OUTCOME'));
+  await expect(connectSmalti(address, { machine, logger, ...options })).rejects.toMatchObject(
+    failedMachine('OFFLINE'),
+  );
+});
+
+it('a client of a test cluster learns that a state machine has failed, or that a node is not running', async () => {
+  await using cluster = await testCluster({ nodes: 1, machine, logger });
+  const client = await cluster.connect();
+  await expect(client.execute('bad')).rejects.toMatchObject(failedMachine('UNKNOWN_OUTCOME'));
+  cluster.crash('n1');
+  await expect(client.query(null)).rejects.toThrow('the node is not running');
+});
+
+it('a client learns that its node was removed', async () => {
+  await using cluster = await testCluster({ logger });
+  const leader = await cluster.leader();
+  const [removed = ''] = cluster.ids.filter((id) => id !== leader);
+  const client = await cluster.connect({ nodes: [removed] });
+  await cluster.run(cluster.node(leader).group.members.remove(cluster.node(removed).group.status().id));
+  await cluster.advance(5_000);
+  await expect(client.cell('a').get()).rejects.toThrow('the node was removed from its cluster');
+});
