@@ -168,7 +168,9 @@ export class GroupFacade<Command, Query, Result>
     options: CallOptions = {},
   ): Promise<T> {
     const runtime = this.#runtime;
-    if (runtime.machine.isChanging) return Promise.resolve().then(() => this.at(index, read, options));
+    // Inside `apply`, the state is ahead of the applied index. A later index is watched at once, or the batch could pass it.
+    if (runtime.machine.isChanging && index === runtime.applied().index)
+      return Promise.resolve().then(() => this.at(index, read, options));
     const late = (): SmaltiError => {
       const text = `timed out after ${options.timeoutMs} ms waiting for index ${index} to be applied; the applied index is ${runtime.applied().index}`;
       return because('TIMEOUT', text, 'none', runtime.offlineReason());
