@@ -1,4 +1,4 @@
-import { bytesCodec, silentLogger } from '@smalti/core';
+import { type ApplyContext, bytesCodec, silentLogger } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import { openSmalti } from '../src/index.ts';
 import { testCluster } from '../src/testing.ts';
@@ -36,6 +36,15 @@ describe('a machine with bytes as commands', () => {
     expect([...sums, ...products].map(([byte]) => byte)).toEqual([1, 3, 6, 6, 12, 18]);
   });
 
+  it('gets what a member sent from one reused buffer in a burst that has to wait', async () => {
+    await using member = await openSmalti({ machine: adder, logger: silentLogger });
+    const buffer = Buffer.alloc(1);
+    const calls = Array.from({ length: 300 }, () => member.execute(buffer.fill(0)));
+    calls.push(member.execute(buffer.fill(2)), member.execute(buffer.fill(3)), member.query(buffer.fill(4)));
+    buffer.fill(0);
+    expect((await Promise.all(calls)).slice(-3).map(([byte]) => byte)).toEqual([2, 5, 20]);
+  });
+
   it('can change a command that it has kept, without changing the log that a follower still needs', async () => {
     await using cluster = await testCluster({ machine: adder, logger: silentLogger });
     const leader = await cluster.leader();
@@ -62,4 +71,18 @@ it('a read that starts inside apply sees the whole command', async () => {
   await using member = await openSmalti({ machine, logger: silentLogger });
   await member.execute('a');
   expect(await Promise.all(reads)).toEqual([2, 2]);
+});
+
+it('a read that apply starts for its own index runs before the next command', async () => {
+  const reads: Promise<number>[] = [];
+  const machine = () =>
+    names((_, set) => ({
+      apply(name: string, { at }: ApplyContext) {
+        reads.push(member.group.at(at.index, () => set.size));
+        return set.add(name).size;
+      },
+    }));
+  await using member = await openSmalti({ machine, logger: silentLogger });
+  await Promise.all([member.execute('a'), member.execute('b')]);
+  expect(await Promise.all(reads)).toEqual([1, 2]);
 });

@@ -27,10 +27,10 @@ const RESERVED_SHARE = 1 / 8;
 type OnAnswer<Result> = (answer: Answer<Result>) => void;
 
 type Request =
-  | { readonly kind: 'command'; readonly command: unknown }
+  | { readonly kind: 'command'; command: unknown }
   | {
       readonly kind: 'query';
-      readonly query: unknown;
+      query: unknown;
       readonly consistency: Consistency;
       readonly onAnswer: OnAnswer<never> | undefined;
     };
@@ -123,6 +123,9 @@ export class CallQueue<Command, Query, Result> {
       checkTimeout(call);
       if (this.#first === null && this.#trySend(call, calledAt)) return;
       this.#checkBound(call, isReserved);
+      // The group encodes a call when it is sent, and by then the caller may have reused its buffer.
+      if (request.kind === 'command') request.command = rules.commandToKeep(request.command as Command);
+      else request.query = rules.queryToKeep(request.query);
       this.#add(call);
     });
   }

@@ -1,4 +1,12 @@
-import { type AnyStateMachine, type Codec, synchronous, wrongResult } from '@smalti/core';
+import {
+  type AnyStateMachine,
+  type Codec,
+  checkedCodec,
+  copyOf,
+  isBytes,
+  synchronous,
+  wrongResult,
+} from '@smalti/core';
 import { type Demands, demandsOf, type KvCommand, needsVersion, priorityOf, sizeOf } from '@smalti/keyspace';
 import { isKeyspace, type NodeMachine } from '../service/index.ts';
 
@@ -16,6 +24,10 @@ export interface CommandRules<Command> {
   /** Returns an upper bound of the encoded size. */
   commandBytes(command: Command): number;
   queryBytes(query: unknown): number;
+  /** Returns the command in a form that is safe to keep, although its caller may reuse its buffers and objects. */
+  commandToKeep(command: Command): Command;
+  /** Copies a query that consists of bytes. A member's other queries need not survive their codec. */
+  queryToKeep(query: unknown): unknown;
 }
 
 const KEYSPACE_RULES: CommandRules<KvCommand> = {
@@ -25,6 +37,8 @@ const KEYSPACE_RULES: CommandRules<KvCommand> = {
   priorityOf,
   commandBytes: sizeOf,
   queryBytes: sizeOf,
+  commandToKeep: (command) => command,
+  queryToKeep: (query) => query,
 };
 
 /** Returns the rules of the keyspace, or derives those of a custom machine from its codecs and optional members. */
@@ -36,6 +50,7 @@ function customRules<Command>(machine: NodeMachine<Command, unknown, unknown>): 
   const [versionFor, grows] = ['versionFor', 'grows'].map(
     (each) => `${each} of the state machine ${machine.signature}`,
   ) as [string, string];
+  const commands = checkedCodec(machine.commands, 'commands', machine.signature);
   return {
     nameOf: () => 'the command',
     versionOf: (command) => {
@@ -56,6 +71,15 @@ function customRules<Command>(machine: NodeMachine<Command, unknown, unknown>): 
     priorityOf: () => 'normal',
     commandBytes: (command) => encodedBytes(machine.commands, command),
     queryBytes: (query) => encodedBytes(machine.queries, query),
+    commandToKeep(command) {
+      try {
+        return commands.decode(commands.encode(command));
+      } catch {
+        // The group reports the error when the command is sent.
+        return command;
+      }
+    },
+    queryToKeep: (query) => (isBytes(query) ? copyOf(query) : query),
   };
 }
 

@@ -17,7 +17,7 @@ async function burst(commandMs: number, options = {}): Promise<{ maxLatencyMs: n
     clock.setTimer(latencyMs, () => done(null, {}));
   };
   const gateway = {
-    rules: { commandBytes: () => 64 },
+    rules: { commandBytes: () => 64, commandToKeep: (command: KvCommand) => command },
     admitOrDowngrade: (command: KvCommand) => ({ refused: null, command }),
     release() {},
   };
