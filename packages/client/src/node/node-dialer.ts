@@ -38,10 +38,9 @@ export async function nodeDialer(ca: readonly (string | Uint8Array)[] | undefine
   const options = { perMessageDeflate: false, maxPayload: 0, ca: ca?.map((each) => Buffer.from(each)) };
   return (url, events) => {
     const socket = new WebSocket(url, options);
-    socket.on('unexpected-response', (_, { statusCode = 0, statusMessage }) => {
-      events.closed(
-        new Error(`the server answered ${statusCode} ${statusMessage}: ${adviceFor(statusCode)}`),
-      );
+    socket.on('unexpected-response', (_, { statusCode = 0, statusMessage, headers }) => {
+      const why = headers['smalti-cause'] ?? adviceFor(statusCode);
+      events.closed(new Error(`the server answered ${statusCode} ${statusMessage}: ${why}`));
       socket.terminate();
     });
     socket.on('upgrade', (response) =>

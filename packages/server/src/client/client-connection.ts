@@ -282,7 +282,7 @@ export class ClientConnection implements Outbox {
       const text = `the client supports protocol versions ${hello.minVersion} to ${hello.maxVersion}, but this node supports version ${PROTOCOL_VERSION}: upgrade the older one`;
       throw new SmaltiError('VERSION_MISMATCH', text);
     }
-    // A failed upgrade could not carry the reason, because browsers hide it from a page.
+    // The group may have ended since the socket was accepted.
     if (this.#context.renewals.ended.aborted) throw dismissalOf(this.#context);
     this.#state = 'greeting';
     this.#admit(hello).catch((error: unknown) => this.end(callErrorOf(error)));
@@ -305,9 +305,12 @@ export class ClientConnection implements Outbox {
   #whyBehind(seen: number): SmaltiError {
     const { renewals, group } = this.#context;
     if (renewals.ended.aborted) return dismissalOf(this.#context);
+    const text = `the node has not applied log index ${seen}`;
+    // The status can name addresses, paths and errors, which are not for the holder of a ticket.
+    if (this.#tenant.isLimited) return new SmaltiError('OFFLINE', text);
     const status = group.status();
     const why = status.trouble === null ? catchUpHint(status) : `; ${status.trouble}`;
-    return new SmaltiError('OFFLINE', `the node has not applied log index ${seen}${why}`);
+    return new SmaltiError('OFFLINE', text + why);
   }
 
   #welcome(): void {

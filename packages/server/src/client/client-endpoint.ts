@@ -60,6 +60,11 @@ export class ClientEndpoint {
     onAbort([this.#context.renewals.ended], () => this.drain());
   }
 
+  /** The reason why this node serves no more clients; null until its group has ended. */
+  get dismissal(): string | null {
+    return this.#context.renewals.ended.aborted ? dismissalOf(this.#context).message : null;
+  }
+
   upgrade(request: IncomingMessage, raw: Socket, head: Buffer): void {
     this.#server.handleUpgrade(request, raw, head, (socket) => this.#serve(socket, raw));
   }

@@ -83,6 +83,13 @@ export class ClientUpgrades {
       throw new HttpError(403, 'FOREIGN_PAGE', text, 'not-applied');
     }
     const { ClientEndpoint } = await import('../client/client-endpoint.ts');
+    const dismissal = this.#endpoint?.dismissal ?? null;
+    if (dismissal !== null) {
+      // A proxy tries its next node after a 503, but not after a WebSocket that is accepted and then closed.
+      const error = new HttpError(503, 'OFFLINE', dismissal, 'not-applied');
+      socket.end(rawAnswer(error, [`smalti-cause: ${dismissal}`]), () => socket.destroy());
+      return;
+    }
     const { group } = this.#service;
     if (group === null || this.#isDraining)
       throw new HttpError(

@@ -2,7 +2,7 @@ import { encodePlain, type OutgoingRequest } from '@smalti/client/internal';
 import type { TicketGrants } from '@smalti/core';
 import { type KvCommand, operations, touchesOf } from '@smalti/keyspace';
 import { askForWorkers, GRANTS } from '@smalti/node/internal';
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { drawOperations, isQuery } from './drawn-operations.ts';
 import {
   follow,
@@ -222,4 +222,19 @@ it('an observation of release 0.3.0 counts as one worker until its connection en
   expect(await workers()).toBe(1);
   worker.connection.closed();
   expect(await workers()).toBe(0);
+});
+
+it('a node that is behind a client gives its diagnosis to the password, and not to a ticket', async () => {
+  const status = { ...member.group.status(), trouble: 'the disk /data is full' };
+  const spies = [
+    vi.spyOn(member.group, 'status').mockReturnValue(status),
+    vi.spyOn(member.group.when, 'reaches').mockRejectedValue(new Error('timed out')),
+  ];
+  onTestFinished(() => {
+    for (const spy of spies) spy.mockRestore();
+  });
+  const reasonFor = async (ticket?: string) =>
+    (await (await RawClient.connect(ticket)).next()).closing?.message;
+  expect(await reasonFor()).toBe('the node has not applied log index 0; the disk /data is full');
+  expect(await reasonFor(ticketFor({ read: ['a'] }))).toBe('the node has not applied log index 0');
 });
