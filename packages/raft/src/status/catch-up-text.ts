@@ -15,7 +15,8 @@ export function describeCatchUp(
     const total = progress.bytesTotal === null ? '' : ` of ${progress.bytesTotal}`;
     return `catching up with ${strategy}: ${progress.phase}, ${progress.bytesDone}${total} bytes`;
   }
-  if (sync?.failure != null) return `behind, and cannot catch up: ${sync.failure.message}`;
+  // Clients receive this text, and the failure's own message can name paths and archives.
+  if (sync?.failure != null) return 'behind, and cannot catch up (its status names the cause)';
   if (applied.index >= committed.index) return null;
   return `catching up: it has applied ${applied.index} of ${committed.index} entries`;
 }
