@@ -54,6 +54,15 @@ interface Follower {
   readonly queue?: string | undefined;
 }
 
+/** The changes of a transaction that may still be rolled back. */
+interface HeldChanges {
+  readonly changes: Pick<KeyChange, 'key' | 'member' | 'item' | 'type'>[];
+  /** The number of changes at the start that the later ones will evict. Their values are not kept. */
+  evicted: number;
+  /** The memory of the other changes. */
+  bytes: number;
+}
+
 /** The retained changes of one key. */
 interface Trail {
   readonly changes: Fifo<Change>;
@@ -94,8 +103,7 @@ export class Changes {
    */
   #replacedAt: number | null = null;
   #waking = false;
-  /** Changes that are buffered because they may be rolled back. */
-  #held: Parameters<Changes['add']>[] | null = null;
+  #held: HeldChanges | null = null;
   readonly #now: () => number;
 
   /**
@@ -184,7 +192,7 @@ export class Changes {
   /** Records a change to the key: see {@link Change}. */
   add(key: string, member: string | null, item: KvItem | null, type: Change['type'] = null): void {
     if (this.#held !== null) {
-      if (this.#held.push([key, member, item, type]) >= this.maxPerWrite) this.replaced();
+      this.#buffer(this.#held, { key, member, item, type });
       return;
     }
     this.#inferInstalledIndex();
@@ -210,18 +218,35 @@ export class Changes {
 
   /** Buffers changes from now on, until {@link release} publishes or discards them. */
   hold(): void {
-    this.#held = [];
+    this.#held = { changes: [], evicted: 0, bytes: 0 };
+  }
+
+  /** A short transaction can write a long value many times, so the buffer keeps no more values than the feed would. */
+  #buffer(held: HeldChanges, change: HeldChanges['changes'][number]): void {
+    const { changes } = held;
+    changes.push(change);
+    held.bytes += recordBytes(change);
+    while (held.bytes > this.limits.bytes) {
+      const oldest = changes[held.evicted] as typeof change;
+      held.bytes -= recordBytes(oldest);
+      changes[held.evicted++] = { ...oldest, item: null };
+    }
+    if (changes.length >= this.maxPerWrite) this.replaced();
   }
 
   release(counts: boolean): void {
-    const held = this.#held ?? [];
+    const held = this.#held;
     this.#held = null;
-    if (counts) for (const each of held) this.add(...each);
+    if (held === null || !counts) return;
+    for (const [i, { key, member, item, type }] of held.changes.entries()) {
+      this.add(key, member, item, type);
+      if (i < held.evicted) while (this.#order.size > 0) this.#drop();
+    }
   }
 
   /** Records that the whole state was replaced, so all subscribers must read it again. */
   replaced(): void {
-    if (this.#held !== null) this.#held = [];
+    if (this.#held !== null) this.hold();
     while (this.#order.size > 0) this.#drop();
     for (const trail of this.#trails.values()) trail.state = null;
     this.#begun = ++this.#place;
@@ -343,6 +368,6 @@ function isAfter(a: Position, b: Position): boolean {
   return a.index > b.index || (a.index === b.index && a.ordinal > b.ordinal);
 }
 
-function recordBytes({ member, item }: Change): number {
+function recordBytes({ member, item }: Pick<Change, 'member' | 'item'>): number {
   return RECORD_BYTES + (member?.length ?? 0) + (item === null ? 0 : textOf(item).length);
 }

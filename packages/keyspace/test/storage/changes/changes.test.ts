@@ -135,3 +135,38 @@ describe('a subscriber of a key', () => {
     expect(woken).toEqual(['first', 'second', 'second']);
   });
 });
+
+describe('a transaction whose values exceed the limit of the feed', () => {
+  const feed = () => {
+    const changes = new Changes(
+      () => 7,
+      () => false,
+      { records: 100, bytes: 1_000 },
+    );
+    changes.follow('k', () => {});
+    changes.add('k', null, 'before', 'string');
+    return changes;
+  };
+  const write = (changes: Changes) => {
+    for (const length of [600, 1, 600, 2, 3]) changes.add('k', null, 'v'.repeat(length), 'string');
+  };
+  const seen = (changes: Changes) => [0, 1, 2, 3, 4, 5].map((place) => changes.next('k', place));
+
+  it('leaves the same changes as writes without a transaction', () => {
+    const [direct, held] = [feed(), feed()];
+    write(direct);
+    held.hold();
+    write(held);
+    held.release(true);
+    expect(seen(held)).toEqual(seen(direct));
+    expect(seen(held).slice(0, 3)).toEqual(['lost', 'lost', 'lost']);
+  });
+
+  it('evicts nothing if it is rolled back', () => {
+    const changes = feed();
+    changes.hold();
+    write(changes);
+    changes.release(false);
+    expect(reported(changes, 'k', 0)).toEqual([[7, null, 'before']]);
+  });
+});
