@@ -102,10 +102,7 @@ export const LIMITS: Limits = {
     { name: 'MAX_SAMPLES', values: [4, 32] },
   ],
   'raft/marker-policy': [{ name: 'REQUEST_GAP_MS', values: [50, 5_000] }],
-  'raft/agreement': [
-    { name: 'RETRY_DELAY_MS', values: [5, 500] },
-    { name: 'FIRST_BACKOFF_MS', values: [50, 5_000] },
-  ],
+  'raft/agreement': [{ name: 'RETRY_DELAY_MS', values: [5, 500] }],
   'raft/installer': [{ name: 'LEASE_MS', values: [2_000, 10_000] }],
   'raft/kept-checkpoints': [{ name: 'RETRY_DELAY_MS', values: [100, 1_000] }],
   'raft/incoming-parts': [{ name: 'HELD_BYTES', values: [1_000, 100_000] }],

@@ -87,6 +87,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'storage-wal/journal',
     'sync-kit/courtesy',
   ],
+  'the start of a backoff whose maximum is sampled': ['raft/agreement:FIRST_BACKOFF_MS'],
   'a limit that is promised to sync strategies, and that they stay within': [
     'raft/bounds',
     'raft/session-state',
