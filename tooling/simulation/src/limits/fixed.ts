@@ -88,6 +88,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'sync-kit/courtesy',
   ],
   'the start of a backoff whose maximum is sampled': ['raft/agreement:FIRST_BACKOFF_MS'],
+  'used only for a plugin that hangs or throws, which no run has': ['core/slow-calls', 'core/guarded-link'],
   'a limit that is promised to sync strategies, and that they stay within': [
     'raft/bounds',
     'raft/session-state',
