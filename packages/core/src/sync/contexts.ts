@@ -53,7 +53,7 @@ export interface SyncContext<Machine extends AnyStateMachine, Message> {
   readonly random: Pick<Random, 'next'>;
   /** The hasher for verifying checkpoint chunks (parts). */
   readonly hasher: Hasher;
-  /** A warning with the same text is logged at most every ten seconds. */
+  /** A warning with the same text and the same `peer` field is logged at most every ten seconds. */
   readonly logger: Logger;
   readonly timing: SyncTiming;
   /** The maximum encoded size of a message for `sendTo`, in bytes. */

@@ -16,12 +16,13 @@ export class LimitedWarnings {
     this.#logger = logger;
   }
 
-  /** Returns a logger that limits each text of its warnings, and passes all lines to `logger`. */
+  /** Returns a logger that limits each text of its warnings for each `peer` field, and passes all lines to `logger`. */
   limit(owner: string, logger: Logger): Logger {
     return {
       debug: (text, fields) => logger.debug(text, fields),
       info: (text, fields) => logger.info(text, fields),
-      warn: (text, fields) => this.warn(`${owner} logs ${text}`, text, fields, logger),
+      warn: (text, fields) =>
+        this.warn(`${owner} logs ${text} ${String(fields?.peer)}`, text, fields, logger),
       error: (text, fields) => logger.error(text, fields),
       with: (fields) => this.limit(owner, logger.with(fields)),
     };
