@@ -6,14 +6,14 @@ export const COLLECTIONS: readonly Bug[] = [
   ...foundBy(simulate, /^checkpoints at one index are equal:/, {
     'captured-trees-written': {
       what: 'The tree of a collection is modified in place while a checkpoint of it is being written',
-      seed: 8,
+      seed: 21,
       file: 'packages/keyspace/src/storage/entries/open-collection.ts',
       find: '    if (this.#entries instanceof Tree) this.#entries = this.#entries.of(this.#generation);\n',
       replace: '',
     },
     'captured-strings-written': {
       what: 'Strings are modified in place while a checkpoint of them is being written',
-      seed: 8,
+      seed: 21,
       file: 'packages/keyspace/src/storage/packed/packed-map.ts',
       find: '    if (this.#sharers.count === 1) block.own();\n',
       replace: '    if (this.#sharers.count <= 2) block.own();\n',
@@ -57,15 +57,7 @@ export const COLLECTIONS: readonly Bug[] = [
       replace: 'stream.entryRanks(cursor.lastId)',
     },
   }),
-  ...foundBy(simulate, /^every replica applies the same commands:/, {
-    'zeros-made-one': {
-      what: 'A score of -0 becomes 0 when it is loaded from a checkpoint',
-      seed: 3,
-      file: 'packages/keyspace/src/storage/data-types.ts',
-      find: '    return text;\n',
-      replace:
-        "    return /score/.test(problem) && scoreOf(text) === 0 ? '\\0'.repeat(8) + text.slice(8) : text;\n",
-    },
+  ...foundBy(simulate, /^no machine fails:.* after installSnapshot, \S+ has \d+ items/, {
     'pending-entries-not-loaded': {
       what: 'The pending entries of a stream are dropped when a checkpoint is loaded',
       seed: 8,
@@ -79,6 +71,16 @@ export const COLLECTIONS: readonly Bug[] = [
       file: 'packages/keyspace/src/machine/databases.ts',
       find: 'others.get(db) ?? emptyState()',
       replace: 'emptyState()',
+    },
+  }),
+  ...foundBy(simulate, /^every replica applies the same commands:/, {
+    'zeros-made-one': {
+      what: 'A score of -0 becomes 0 when it is loaded from a checkpoint',
+      seed: 3,
+      file: 'packages/keyspace/src/storage/data-types.ts',
+      find: '    return text;\n',
+      replace:
+        "    return /score/.test(problem) && scoreOf(text) === 0 ? '\\0'.repeat(8) + text.slice(8) : text;\n",
     },
     'chance-of-their-own': {
       what: 'Each replica picks random members with its own randomness',
