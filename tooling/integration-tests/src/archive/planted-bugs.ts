@@ -57,6 +57,7 @@ export const BUGS: readonly Bug[] = [
     },
     'incomplete-generations-kept': {
       what: 'The remains of an interrupted deletion are never removed',
+      seed: 2,
       marks: { 'is-expired': '!kept.has(each.generation) && complete.includes(each)' },
       symptom: /expired generations remain/,
     },
@@ -104,12 +105,12 @@ export const BUGS: readonly Bug[] = [
     },
     'foreign-names-ignored': {
       what: 'A leader forgets the histories that its predecessors have recognized as foreign',
-      seed: 2,
+      seed: 14,
       marks: { 'recorded-as-foreign': '[]' },
     },
     'every-history-adopted': {
       what: 'A leader adopts a history that contradicts its own',
-      seed: 4,
+      seed: 6,
       marks: { 'is-foreign': 'false' },
     },
     'exclusion-not-shared': {
@@ -190,13 +191,13 @@ export const BUGS: readonly Bug[] = [
     },
     'lead-from-clock-status': {
       what: 'A leader that has lost its quorum dates its last entries without the calendar lead',
-      seed: 127,
+      seed: 129,
       marks: { 'applied-lead': 'status.clock.leadMs' },
       symptom: /wrong time|a time restores the wrong state/,
     },
     'step-in-gap-ignored': {
       what: 'A restore by time ignores that the clock was set back in a gap of the archived log',
-      seed: 78,
+      seed: 210,
       marks: { 'repeats-in-gap': 'false' },
       symptom: /a time restores the wrong state/,
     },
@@ -207,7 +208,7 @@ export const BUGS: readonly Bug[] = [
     },
     'no-last-flush': {
       what: 'A leader that loses its quorum does not upload its last entries',
-      seed: 11,
+      seed: 13,
       marks: { 'last-flush': 'null' },
       symptom: /the last committed entry is not archived/,
     },
