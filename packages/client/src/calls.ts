@@ -64,7 +64,7 @@ interface Call {
   state: 'waiting' | 'sent' | 'settled';
   /** True once the caller has a result or an error. */
   isSettled: boolean;
-  /** A write's sequence number in the client session, and the log index at which it was applied. */
+  /** A write's sequence number in the client session, and the log index at which it was applied: 0 if that is unknown, because any read may then have seen it. */
   sequence: number;
   appliedAt: number;
   /** For a resent read: the writes that were called after the read, and whose effects the read must not see. */
@@ -421,6 +421,7 @@ export class Calls {
   }
 
   #fail(call: Call, error: SmaltiError): void {
+    if (error.outcome === 'unknown') call.appliedAt = 0;
     if (call.isSettled) return;
     this.#markSettled(call);
     call.reject(error);

@@ -113,6 +113,20 @@ it('a read is overtaken by a write that was answered on an earlier connection', 
   expect(await ends).toEqual(['OVERTAKEN none', 'done']);
 });
 
+it('fails a repeated read if a later write to its key has an unknown outcome', async () => {
+  const nodes = new ScriptedNodes();
+  await nodes.open();
+  const cell = nodes.client.cell('read');
+  const ends = Promise.all([endOf(cell.get({ timeoutMs: 90 })), endOf(cell.set(1))]);
+  await advance(10);
+  nodes.disconnect();
+  const answer = { results: [kvResults.encode({ kind: 'value', value: null })], index: 5 };
+  const failure = failureOf(new SmaltiError('SESSION_UNKNOWN', 'evicted', { outcome: 'unknown' }));
+  nodes.respond = ({ read, write }) => (write != null ? { failure } : read != null ? { answer } : undefined);
+  await advance(100);
+  expect(await ends).toEqual(['OVERTAKEN none', 'SESSION_UNKNOWN unknown']);
+});
+
 it('fails each write of a client that is denied a client session', async () => {
   const nodes = new ScriptedNodes();
   nodes.respond = () => ({ failure: failureOf(new SmaltiError('DENIED', 'the ticket grants no writes')) });
