@@ -104,6 +104,38 @@ class ReturnsOwnBuffer extends Broken {
   }
 }
 
+class ReturnsDamagedNow extends Broken {
+  override getNow(name: PartName): Uint8Array | null {
+    return this.data.parts.get(name) ?? null;
+  }
+}
+
+class ReusesReadBuffer extends Broken {
+  readonly #buffer = new Uint8Array(65_536);
+
+  override getNow(name: PartName): Uint8Array | null {
+    const bytes = super.getNow(name);
+    this.#buffer.set(bytes ?? []);
+    return bytes && this.#buffer.subarray(0, bytes.length);
+  }
+}
+
+class HidesPartsDuringDrop extends Broken {
+  #isDropping = false;
+
+  override drop(anchor: Cursor, done: StoreCallback): void {
+    this.#isDropping = true;
+    super.drop(anchor, (error) => {
+      this.#isDropping = false;
+      done(error);
+    });
+  }
+
+  override getNow(name: PartName): Uint8Array | null {
+    return this.#isDropping ? null : super.getNow(name);
+  }
+}
+
 class TrustsNames extends Broken {
   override put(parts: ReadonlyMap<PartName, Uint8Array>, done: StoreCallback): void {
     for (const [name, bytes] of parts) this.data.parts.set(name, bytes);
@@ -207,6 +239,10 @@ describe('the snapshot store suite', () => {
   >([
     ['returns damaged parts', ReturnsDamaged, 'damage'],
     ['returns its own buffers', ReturnsOwnBuffer, 'own-copies'],
+    ['returns damaged parts from getNow', ReturnsDamagedNow, 'get-now-damage'],
+    ['answers getNow after it was closed', ReturnsDamagedNow, 'get-now'],
+    ['reuses the buffer of getNow', ReusesReadBuffer, 'get-now-stable'],
+    ['hides parts from getNow during a drop', HidesPartsDuringDrop, 'get-now-collection'],
     ['trusts any part name', TrustsNames, 'put-misnamed'],
     ['commits an incomplete checkpoint', CommitsAnything, 'commit-whole'],
     ['keeps the old manifest of a checkpoint', KeepsOldManifest, 'commit'],
@@ -243,6 +279,12 @@ describe('the snapshot store suite', () => {
     expect(await failure(roomy, 'full')).toMatch(/a full store failed with/);
     expect(await failure(roomy, 'failure')).toMatch(/STORAGE_FAILED/);
     expect(await failure(memory, 'abilities', ['rots' as never])).toMatch(/unknown abilities: rots/);
+  });
+
+  it('accepts a store without getNow', async () => {
+    const plain: Make = (ports, data) => Object.assign(memory(ports, data), { getNow: undefined });
+    for (const id of ['get-now', 'get-now-stable', 'get-now-collection', 'get-now-damage'])
+      expect(await failure(plain, id)).toBeNull();
   });
 
   it('detects a store that can be opened twice', async () => {

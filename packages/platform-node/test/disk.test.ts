@@ -149,3 +149,14 @@ describe('a disk', () => {
     }
   });
 });
+
+describe('readNow', () => {
+  it('reads what was written, up to the end of the file, and fails after close', async () => {
+    const file = await settled<DiskFile>((done) => disk.open('a', 'create', done));
+    await settled((done) => file.writeAt(0, Uint8Array.of(1, 2, 3, 4), done));
+    const read = (offset: number, length: number) => [...(file.readNow?.(offset, length) ?? [-1])];
+    expect([read(1, 2), read(2, 9), read(9, 1), read(0, 0)]).toEqual([[2, 3], [3, 4], [], []]);
+    file.close(() => {});
+    expect(() => read(0, 1)).toThrow(expect.objectContaining({ code: 'closed', path: 'a' }));
+  });
+});

@@ -34,6 +34,7 @@ async function read(path: string): Promise<string> {
   const file = await open(path);
   const size = await ask<number>((done) => file.size(done));
   const bytes = await ask<Uint8Array>((done) => file.readAt(0, size + 10, done));
+  expect([file.readNow?.(0, size + 10), file.readNow?.(3, 4)]).toEqual([bytes, bytes.slice(3, 7)]);
   await ask((done) => file.close(done));
   return Buffer.from(bytes).toString('latin1');
 }

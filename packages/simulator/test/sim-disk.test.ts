@@ -330,3 +330,26 @@ describe('other disk faults', () => {
     expect(disk.plannedFaults).toBe(0);
   });
 });
+
+describe('SimDisk: a synchronous read', () => {
+  it('sees completed writes and corruption, and returns a copy', () => {
+    const { sim, disk, file } = setup();
+    sim.call((done) => file.writeAt(0, Uint8Array.of(1, 2, 4), done));
+    file.writeAt(0, Uint8Array.of(9, 9, 9), () => {});
+    const before = file.readNow?.(1, 5);
+    disk.corrupt('f', 2);
+    expect([before, file.readNow?.(1, 5)]).toEqual([Uint8Array.of(2, 4), Uint8Array.of(2, 5)]);
+  });
+
+  it('is reported to listeners, meets planned faults, and fails after close', () => {
+    const { disk, file } = setup();
+    const seen: string[] = [];
+    disk.onOperation(({ kind, length }, stage) => seen.push(`${kind} ${length} ${stage}`));
+    disk.fail({ kind: 'read' });
+    expect(() => file.readNow?.(0, 3)).toThrow(expect.objectContaining({ code: 'io' }));
+    expect(seen).toEqual(['read 3 submitted', 'read 3 applied']);
+    expect(file.readNow?.(0, 3)).toEqual(new Uint8Array(0));
+    file.close(() => {});
+    expect(() => file.readNow?.(0, 3)).toThrow(expect.objectContaining({ code: 'closed' }));
+  });
+});

@@ -36,6 +36,8 @@ export interface ChunkStoreDeps {
   readonly lock: DiskLock;
   readonly index: PartIndex;
   readonly files: PackFiles;
+  /** True if the disk's files have `readNow`. */
+  readonly canReadNow: boolean;
   readonly manifests: readonly Manifest[];
   /** The log indices of manifests that exist on disk but cannot be read. */
   readonly unreadable: readonly Index[];
@@ -45,6 +47,7 @@ export interface ChunkStoreDeps {
 export class ChunkStore implements SnapshotStore {
   readonly descriptor = DESCRIPTOR;
   readonly durable = true;
+  declare readonly getNow?: (name: PartName) => Uint8Array | null;
   readonly #deps: ChunkStoreDeps;
   readonly #journal: Journal;
   readonly #leases: Leases;
@@ -65,6 +68,7 @@ export class ChunkStore implements SnapshotStore {
     this.#unreadable = unreadable;
     this.#manifests = [...manifests].sort((a, b) => a.anchor.index - b.anchor.index);
     this.#journal = new Journal(env, index, files);
+    if (deps.canReadNow) this.getNow = (name) => (this.#journal.fault === null ? files.getNow(name) : null);
     this.#leases = new Leases(env.clock, index, () => this.#collector.wake());
     const roots = (): PartName[] | null =>
       this.#unreadable.length > 0 || this.#unsettled !== null

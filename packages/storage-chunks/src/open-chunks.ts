@@ -1,6 +1,7 @@
 import {
   type Clock,
   type Disk,
+  type DiskFile,
   type Hasher,
   type Logger,
   type Meter,
@@ -91,20 +92,43 @@ function* openSteps(given: OpenChunks): Steps<SnapshotStore> {
   const options = checkOptions(given.options ?? {});
   const { logger = silentLogger, meter = silentMeter, disk, hasher, owner } = given;
   const env: Environment = { ...given, logger, meter, options };
-  const { lock, identity } = yield* enterDirectory(disk, directoryOf(owner, disk.location, hasher));
+  // A new store has no pack yet, so the identity file, which every start reads or creates, shows what the disk's files can do.
+  let canReadNow = false;
+  const watched = watchOpens(disk, (file) => {
+    canReadNow = typeof file.readNow === 'function';
+  });
+  const { lock, identity } = yield* enterDirectory(watched, directoryOf(owner, disk.location, hasher));
   const index = new PartIndex();
   const files = new PackFiles(env, index);
   try {
     if (identity !== null) yield* syncDirectory(disk);
     else {
       const bytes = encodeIdentity(owner, hasher);
-      yield* replaceFile(disk, IDENTITY_FILE, UNFINISHED_IDENTITY_FILE, bytes);
+      yield* replaceFile(watched, IDENTITY_FILE, UNFINISHED_IDENTITY_FILE, bytes);
     }
     const found = yield* recover(env, index, files);
-    return new ChunkStore({ env, lock, index, files, ...found });
+    return new ChunkStore({ env, lock, index, files, canReadNow, ...found });
   } catch (error) {
     yield* files.closeAll();
     yield* release(lock);
     throw error;
   }
+}
+
+/** Returns a disk that passes each file that it opens to `opened`. */
+function watchOpens(disk: Disk, opened: (file: DiskFile) => void): Disk {
+  return {
+    location: disk.location,
+    open: (path, mode, done) =>
+      disk.open(path, mode, (error, file) => {
+        if (error === null) opened(file);
+        done(error, file);
+      }),
+    makeDirectory: (path, done) => disk.makeDirectory(path, done),
+    list: (path, done) => disk.list(path, done),
+    rename: (from, to, done) => disk.rename(from, to, done),
+    unlink: (path, done) => disk.unlink(path, done),
+    syncDirectory: (path, done) => disk.syncDirectory(path, done),
+    lock: (path, done) => disk.lock(path, done),
+  };
 }

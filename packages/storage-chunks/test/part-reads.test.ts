@@ -186,3 +186,45 @@ describe('parts that are requested in one turn', () => {
     expect(all(world, store, names)).toEqual(names.map((name) => parts.get(name)));
   });
 });
+
+describe('getNow', () => {
+  it('exists only if the files of the disk have readNow, in a new and in a reopened store', () => {
+    for (const has of [true, false]) {
+      const world = new World();
+      const { disk } = world.node.ports;
+      const open = disk.open.bind(disk);
+      if (!has)
+        disk.open = (path, mode, done) =>
+          open(path, mode, (error, file) => done(error, file && Object.assign(file, { readNow: undefined })));
+      for (let start = 0; start < 2; start++) {
+        const store = world.open();
+        expect('getNow' in store).toBe(has);
+        world.call((done) => store.close(done));
+      }
+    }
+  });
+
+  it('finds a chunk at every step of its move to another pack', () => {
+    const world = new World();
+    const { disk } = world.node;
+    const store = world.open();
+    const [kept, dropped] = [checkpoint(1), checkpoint(2, 300)];
+    for (const each of [kept, dropped]) world.keep(store, each);
+    store.drop(dropped.manifest.anchor, () => {});
+    const unread: PartName[] = [];
+    while (world.sim.step()) unread.push(...[...kept.parts.keys()].filter((name) => !store.getNow?.(name)));
+    expect([unread, disk.paths().includes('pack-0000000001')]).toEqual([[], false]);
+  });
+
+  it.each([
+    ['io', false],
+    ['full', true],
+  ] as const)('returns null if the read fails with %s, and `has` is then %s', (code, has) => {
+    const world = new World();
+    const store = world.open();
+    const { manifest, parts } = checkpoint(1);
+    world.keep(store, { manifest, parts });
+    world.node.disk.fail({ kind: 'read', code });
+    expect([store.getNow?.(manifest.root), store.has(manifest.root)]).toEqual([null, has]);
+  });
+});

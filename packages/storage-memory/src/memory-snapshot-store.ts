@@ -93,10 +93,12 @@ export class MemorySnapshotStore implements SnapshotStore {
 
   get(name: PartName, done: StoreCallback<Uint8Array | null>): void {
     const error = this.#fault;
-    const bytes = this.data.parts.get(name) ?? null;
-    const whole = bytes !== null && nameOfPart(bytes, this.#options.hasher) === name;
-    if (bytes !== null && !whole) this.data.parts.delete(name);
-    this.#answer(() => done(error, error === null && whole ? Uint8Array.from(bytes) : null));
+    const bytes = this.#read(name);
+    this.#answer(() => done(error, error === null ? bytes : null));
+  }
+
+  getNow(name: PartName): Uint8Array | null {
+    return this.#fault === null ? this.#read(name) : null;
   }
 
   put(parts: ReadonlyMap<PartName, Uint8Array>, done: StoreCallback): void {
@@ -186,6 +188,15 @@ export class MemorySnapshotStore implements SnapshotStore {
       for (const { done } of pending) done(error);
       this.#reportFault();
     });
+  }
+
+  /** Returns a verified copy of a chunk, or null. A damaged chunk is removed. */
+  #read(name: PartName): Uint8Array | null {
+    const bytes = this.data.parts.get(name);
+    if (bytes === undefined) return null;
+    if (nameOfPart(bytes, this.#options.hasher) === name) return Uint8Array.from(bytes);
+    this.data.parts.delete(name);
+    return null;
   }
 
   #reportFault(): void {

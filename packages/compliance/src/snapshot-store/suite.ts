@@ -4,6 +4,7 @@ import type { SuiteCase } from '../suite/suite-case.ts';
 import { Bench } from './bench.ts';
 import { boundaryCases } from './boundary-cases.ts';
 import type { SnapshotStoreCase } from './case-list.ts';
+import { getNowCases } from './get-now-cases.ts';
 import type { SnapshotStoreAbility, SnapshotStoreFactory } from './harness.ts';
 import { mediumCases } from './medium-cases.ts';
 import { plainCases } from './plain-cases.ts';
@@ -50,7 +51,7 @@ export function snapshotStoreSuite(
   const { seeds = 25, firstSeed = 1 } = options;
   return [
     abilityCase('snapshot-store', factory.abilities, ABILITIES),
-    ...[...plainCases, ...mediumCases, ...boundaryCases].map((each) => ({
+    ...[...plainCases, ...mediumCases, ...boundaryCases, ...getNowCases].map((each) => ({
       id: `snapshot-store/${each.id}`,
       title: each.title,
       requires: each.requires ?? [],

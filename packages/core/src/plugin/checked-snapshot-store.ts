@@ -31,6 +31,7 @@ export function checkedSnapshotStore(store: SnapshotStore, ports: GuardPorts & S
   const [drop, close] = [method('drop'), method('close')];
   const manifests = guard.query(store, '', 'manifests', listOf(MANIFEST), (): readonly Manifest[] => []);
   const has = guard.query(store, '', 'has', ANYTHING, () => false);
+  const getNow = guard.query(store, '', 'getNow', PART, (): Uint8Array | null => null);
   const lease = guard.query(store, '', 'lease', LEASE, () => NO_LEASE);
   // A restore decides by these methods which checkpoints it drops, so wrong ones must be found before.
   manifests();
@@ -41,6 +42,7 @@ export function checkedSnapshotStore(store: SnapshotStore, ports: GuardPorts & S
     manifests,
     has,
     get: (name, done) => get.call([name], done, (bytes, method) => withShape(bytes, PART, method, 'gave')),
+    ...(typeof store.getNow === 'function' ? { getNow } : {}),
     put: (parts, done) => put.call([parts], done),
     commit: (manifest, done) => commit.call([manifest], done),
     drop: (anchor, done) => drop.call([anchor], done),

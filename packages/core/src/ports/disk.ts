@@ -50,6 +50,14 @@ export interface DiskFile {
   writeAt(offset: number, bytes: Uint8Array, done: DiskCallback): void;
   /** Reads `length` bytes; fewer only at the end of the file. */
   readAt(offset: number, length: number, done: DiskCallback<Uint8Array>): void;
+  /**
+   * Reads as `readAt` does, but synchronously, so it blocks the event loop for the latency of the device. It sees every write that has
+   * completed, and may be called while other operations are in flight. The caller owns the returned bytes. Either all files of a disk
+   * have this method, or none has.
+   *
+   * @throws DiskError. The code `full` means a temporary lack of resources.
+   */
+  readNow?(offset: number, length: number): Uint8Array;
   /** Makes what was written durable (fdatasync: the data, and the length if it changed). */
   sync(done: DiskCallback): void;
   /**

@@ -57,6 +57,15 @@ export interface SnapshotStore {
    */
   get(name: PartName, done: StoreCallback<Uint8Array | null>): void;
   /**
+   * Reads a chunk (part) synchronously, and verifies it against its name. Returns null if the chunk is missing or corrupt. As after `get`,
+   * a corrupt chunk then counts as missing, and can be put again. The method never throws: a store that has failed or is closed returns
+   * null. A store that cannot read synchronously omits the method.
+   *
+   * It may be called at any time, and must find a chunk that garbage collection is moving. The store never changes the returned bytes
+   * afterwards, so the caller may keep them. The caller must not change them either.
+   */
+  getNow?(name: PartName): Uint8Array | null;
+  /**
    * Stores a batch of chunks (parts). All are on disk when `done` reports success, and any subset may be after an error. Putting an existing part
    * costs nothing. Fails with `STORAGE_CORRUPT`, storing nothing, if a name is not the hash of its bytes. Bytes that `isNameOf` has
    * verified need not be hashed again.

@@ -20,6 +20,7 @@ interface Held {
 export class WatchedLeases implements SnapshotStore {
   readonly descriptor;
   readonly durable: boolean;
+  declare readonly getNow?: (name: PartName) => Uint8Array | null;
   readonly #store: SnapshotStore;
   readonly #clock: Pick<Clock, 'now'>;
   readonly #held = new Set<Held>();
@@ -27,6 +28,7 @@ export class WatchedLeases implements SnapshotStore {
   constructor(store: SnapshotStore, clock: Pick<Clock, 'now'>) {
     this.descriptor = store.descriptor;
     this.durable = store.durable ?? false;
+    if (typeof store.getNow === 'function') this.getNow = store.getNow.bind(store);
     this.#store = store;
     this.#clock = clock;
   }

@@ -1,3 +1,4 @@
+import { checkedSnapshotStore, nameOfPart, type SnapshotStore } from '@smalti/core';
 import { nodePlatform } from '@smalti/platform-node';
 import { MemorySnapshotStore } from '@smalti/storage-memory';
 import { describe, expect, it } from 'vitest';
@@ -37,4 +38,24 @@ describe('checkpoint leases', () => {
     cut.renew(10_000);
     expect(store.leases).toEqual([]);
   });
+});
+
+describe.each([
+  ['the lease watcher', (store: SnapshotStore): SnapshotStore => new WatchedLeases(store, { now: () => 0 })],
+  ['the checks of a store', (store: SnapshotStore) => checkedSnapshotStore(store, nodePlatform())],
+])('%s', (_, wrap) => {
+  it('has getNow only if the store has it', () => {
+    const store = new MemorySnapshotStore(nodePlatform());
+    const bytes = Uint8Array.of(1, 2, 3);
+    const name = nameOfPart(bytes, nodePlatform().hasher);
+    store.data.parts.set(name, bytes);
+    expect([wrap(store).getNow?.(name), wrap(store).getNow?.(ROOT)]).toEqual([bytes, null]);
+    expect('getNow' in wrap(Object.assign(store, { getNow: undefined }))).toBe(false);
+  });
+});
+
+it.each([undefined, 'text', Promise.resolve(null)])('names getNow if it returns %o', (result) => {
+  const store = Object.assign(new MemorySnapshotStore(nodePlatform()), { getNow: () => result });
+  const checked = checkedSnapshotStore(store, nodePlatform());
+  expect(() => checked.getNow?.(ROOT)).toThrow('getNow of @smalti/storage-memory');
 });

@@ -9,7 +9,7 @@ export type SyncMode = 'pool' | 'inline';
 
 const ZEROS = new Uint8Array(1024 * 1024);
 
-/** An open file. Calls run in the libuv thread pool, except for inline syncs. */
+/** An open file. Calls run in the libuv thread pool, except for inline syncs and `readNow`. */
 export class NodeFile implements DiskFile {
   readonly path: string;
   readonly #descriptor: number;
@@ -51,6 +51,21 @@ export class NodeFile implements DiskFile {
       );
     };
     read(0);
+  }
+
+  readNow(offset: number, length: number): Uint8Array {
+    if (this.#closed) throw this.#closedError();
+    const bytes = new Uint8Array(length);
+    try {
+      for (let at = 0; at < length; ) {
+        const count = fs.readSync(this.#descriptor, bytes, at, length - at, offset + at);
+        if (count === 0) return bytes.subarray(0, at);
+        at += count;
+      }
+      return bytes;
+    } catch (error) {
+      throw toDiskError(error as Error, this.path);
+    }
   }
 
   sync(done: DiskCallback): void {

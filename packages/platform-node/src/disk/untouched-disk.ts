@@ -127,6 +127,7 @@ export class UntouchedDisk implements Disk {
 
 class UntouchedFile implements DiskFile {
   readonly path: string;
+  declare readonly readNow?: (offset: number, length: number) => Uint8Array;
   readonly #content: Content;
   /** The underlying real file, or null if there is none. */
   readonly #file: DiskFile | null;
@@ -136,6 +137,7 @@ class UntouchedFile implements DiskFile {
     this.path = path;
     this.#content = content;
     this.#file = file;
+    if (file === null || file.readNow !== undefined) this.readNow = this.#readNow.bind(this);
     this.#wasRead = wasRead;
   }
 
@@ -147,24 +149,12 @@ class UntouchedFile implements DiskFile {
   }
 
   readAt(offset: number, length: number, done: DiskCallback<Uint8Array>): void {
-    const { shown, length: end, patches } = this.#content;
-    const bytes = new Uint8Array(Math.max(0, Math.min(length, end - offset)));
-    const applyPatches = (below: Uint8Array): void => {
-      bytes.set(below);
-      for (const patch of patches) {
-        const from = Math.max(offset, patch.at);
-        const to = Math.min(offset + bytes.length, patch.at + patch.bytes.length);
-        if (from < to) bytes.set(patch.bytes.subarray(from - patch.at, to - patch.at), from - offset);
-      }
-      done(null, bytes);
-    };
-    const through = Math.min(bytes.length, shown - offset);
-    if (this.#file === null || through <= 0) later(() => applyPatches(new Uint8Array(0)));
+    const { through, patched } = this.#overlay(offset, length);
+    if (this.#file === null || through <= 0) later(() => done(null, patched(new Uint8Array(0))));
     else
       this.#file.readAt(offset, through, (error, below) => {
         this.#wasRead(through);
-        if (error === null) applyPatches(below);
-        else done(error, below);
+        done(error, error === null ? patched(below) : below);
       });
   }
 
@@ -198,6 +188,29 @@ class UntouchedFile implements DiskFile {
   close(done: DiskCallback): void {
     if (this.#file === null) later(() => done(null));
     else this.#file.close(done);
+  }
+
+  #readNow(offset: number, length: number): Uint8Array {
+    const { through, patched } = this.#overlay(offset, length);
+    if (this.#file?.readNow === undefined || through <= 0) return patched(new Uint8Array(0));
+    this.#wasRead(through);
+    return patched(this.#file.readNow(offset, through));
+  }
+
+  /** Returns how many bytes of a read come from the real file, and a function that applies the changes in memory to those bytes. */
+  #overlay(offset: number, length: number): { through: number; patched(below: Uint8Array): Uint8Array } {
+    const { shown, length: end, patches } = this.#content;
+    const bytes = new Uint8Array(Math.max(0, Math.min(length, end - offset)));
+    const patched = (below: Uint8Array): Uint8Array => {
+      bytes.set(below);
+      for (const patch of patches) {
+        const from = Math.max(offset, patch.at);
+        const to = Math.min(offset + bytes.length, patch.at + patch.bytes.length);
+        if (from < to) bytes.set(patch.bytes.subarray(from - patch.at, to - patch.at), from - offset);
+      }
+      return bytes;
+    };
+    return { through: Math.min(bytes.length, shown - offset), patched };
   }
 }
 

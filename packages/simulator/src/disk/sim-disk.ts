@@ -360,6 +360,25 @@ export class SimDisk implements Disk {
     this.#host.schedule(this.latency(operation), label, apply);
   }
 
+  /**
+   * @internal Performs a read at once, in no simulated time. Listeners and planned faults treat it as any other read, unless its process
+   * is dead. @throws DiskError.
+   */
+  readNow(
+    user: DiskUser,
+    { kind, path, offset = 0, length = 0, effect }: Submission<Uint8Array>,
+  ): Uint8Array {
+    const bytes = effect();
+    if (!user.alive) return bytes;
+    const operation: DiskOperation = { sequence: ++this.#operations, kind, path, offset, length };
+    this.#notifyListeners(operation, 'submitted');
+    if (!user.alive) return bytes;
+    const error = this.#faults.take(operation);
+    this.#notifyListeners(operation, 'applied');
+    if (error !== null) throw error;
+    return bytes;
+  }
+
   #apply<T>(
     user: DiskUser,
     operation: DiskOperation,

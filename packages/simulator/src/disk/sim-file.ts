@@ -46,6 +46,13 @@ export class SimFile implements DiskFile {
     this.#submit({ kind: 'read', path: this.path, offset, length, effect }, done);
   }
 
+  readNow(offset: number, length: number): Uint8Array {
+    checkRange(offset, length);
+    if (this.#closed) throw this.#closedError('read');
+    const effect = (): Uint8Array => this.#content.read(offset, length);
+    return this.#disk.readNow(this.#user, { kind: 'read', path: this.path, offset, length, effect });
+  }
+
   sync(done: DiskCallback): void {
     const content = this.#content;
     const upTo = content.lastChange;
@@ -92,11 +99,15 @@ export class SimFile implements DiskFile {
 
   #submit<T>(submission: Submission<T>, done: DiskCallback<T>): void {
     if (this.#closed) {
-      const error = new DiskError('closed', this.path, `${submission.kind} after ${this.path} was closed`);
+      const error = this.#closedError(submission.kind);
       this.#user.post(0, 'closed', () => done(error, undefined as T));
       return;
     }
     this.#disk.submit(this.#user, submission, done);
+  }
+
+  #closedError(kind: string): DiskError {
+    return new DiskError('closed', this.path, `${kind} after ${this.path} was closed`);
   }
 }
 

@@ -67,6 +67,11 @@ export class PackFiles {
     this.#reads.get(name, done);
   }
 
+  /** Reads a chunk as {@link get} does, but synchronously. The disk's files must have `readNow`. */
+  getNow(name: PartName): Uint8Array | null {
+    return this.#reads.getNow(name);
+  }
+
   /** Reads several chunks, each as {@link get} does. */
   read(names: readonly PartName[]): Steps<(Uint8Array | null)[]> {
     return call((done) => {

@@ -1,8 +1,8 @@
 import { isNameOf, type PartName } from '@smalti/core';
 import { run as runSteps, type Steps, Stint } from '@smalti/core/steps';
-import type { PartIndex } from '../part-index.ts';
+import { isFull } from '../errors.ts';
+import type { PartIndex, Place } from '../part-index.ts';
 import { type Environment, TURN_MS } from './environment.ts';
-import type { Pack } from './pack.ts';
 
 /** Chunks at most this many bytes apart are read together, because reading the gap costs less than another read. */
 const MAX_GAP = 16 * 1024;
@@ -10,11 +10,8 @@ const MAX_GAP = 16 * 1024;
 const MAX_RUN = 512 * 1024;
 
 /** A pending request for a chunk. */
-interface PartRequest {
+interface PartRequest extends Place {
   readonly name: PartName;
-  readonly pack: Pack;
-  readonly at: number;
-  readonly length: number;
   readonly done: (bytes: Uint8Array | null) => void;
 }
 
@@ -55,6 +52,26 @@ export class PartReads {
     if (this.#due) return;
     this.#due = true;
     this.#env.scheduler.endOfTurn(() => this.#begin());
+  }
+
+  /**
+   * Reads a chunk as {@link get} does, but synchronously. The index always points to a durable copy in an open pack, because a chunk that
+   * is moved keeps its old location until the new copy is written.
+   */
+  getNow(name: PartName): Uint8Array | null {
+    const place = this.#index.get(name);
+    if (place?.pack.file.readNow === undefined) return null;
+    let bytes: Uint8Array;
+    try {
+      bytes = place.pack.file.readNow(place.at, place.length);
+    } catch (error) {
+      // A lack of resources is no evidence of damage.
+      if (!isFull(error)) this.#lose(name, place, error);
+      return null;
+    }
+    if (this.#isGood(name, place, bytes)) return bytes;
+    this.#lose(name, place, null);
+    return null;
   }
 
   #begin(): void {
@@ -98,8 +115,9 @@ export class PartReads {
     for (const one of run) {
       const from = one.at - (found?.at ?? 0);
       const part = found?.kept(found.bytes.subarray(from, from + one.length)) ?? null;
-      if (part === null || !this.#isGood(one, part)) this.#damaged(one, error);
-      else one.done(part);
+      const isGood = part !== null && this.#isGood(one.name, one, part);
+      if (!isGood) this.#lose(one.name, one, error);
+      one.done(isGood ? part : null);
       if (!timeSlice.did(one.length)) continue;
       scheduler.pacer?.worked(timeSlice.elapsedMs);
       yield* timeSlice.rest();
@@ -107,18 +125,17 @@ export class PartReads {
     scheduler.pacer?.worked(timeSlice.elapsedMs);
   }
 
-  #isGood({ name, length }: PartRequest, bytes: Uint8Array): boolean {
+  #isGood(name: PartName, { length }: Place, bytes: Uint8Array): boolean {
     return bytes.length === length && isNameOf(name, bytes, this.#env.hasher);
   }
 
-  #damaged({ name, pack, at, done }: PartRequest, error: Error | null): void {
+  #lose(name: PartName, { pack, at }: Place, error: unknown): void {
     const { logger, meter, disk } = this.#env;
     // The chunk may have been copied to another pack during the read. In that case its new location stays valid.
     this.#index.lose(name, pack, at);
     meter.count('chunks.damaged_parts');
     const where = { file: `${disk.location}/${pack.file.path}`, offset: at, part: name };
     logger.warn('a checkpoint chunk is damaged, and must be fetched again', { ...where, error });
-    done(null);
   }
 }
 

@@ -22,6 +22,7 @@ function named(file: DiskFile, path: string): DiskFile {
     path,
     writeAt: (offset, bytes, done) => file.writeAt(offset, bytes, done),
     readAt: (offset, length, done) => file.readAt(offset, length, done),
+    ...(file.readNow === undefined ? {} : { readNow: file.readNow.bind(file) }),
     sync: (done) => file.sync(done),
     writeAndSync: (offset, bytes, done) => file.writeAndSync(offset, bytes, done),
     allocate: (length, done) => file.allocate(length, done),

@@ -29,6 +29,7 @@ export function observedSnapshots(
     manifests: () => store.manifests(),
     has: (name) => store.has(name),
     get: (name, done) => store.get(name, done),
+    ...(store.getNow === undefined ? {} : { getNow: store.getNow.bind(store) }),
     put: (parts, done) => {
       for (const [name, bytes] of parts) truth.checkpoints.putting(name, bytes);
       store.put(parts, done);

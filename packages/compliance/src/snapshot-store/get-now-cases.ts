@@ -1,0 +1,85 @@
+import type { PartName, SnapshotStore } from '@smalti/core';
+import { check, same } from '../suite/expect.ts';
+import type { SnapshotStoreCase } from './case-list.ts';
+import { type Checkpoint, checkpoint } from './checkpoints.ts';
+
+const unknown = '00'.repeat(32) as PartName;
+
+/** Asserts that `getNow` returns every chunk of a checkpoint. */
+function expectReadable(store: SnapshotStore, { parts }: Checkpoint, when: string): void {
+  for (const [name, bytes] of parts) {
+    const got = store.getNow?.(name);
+    check(got instanceof Uint8Array, `getNow returned no bytes for part ${name} ${when}`);
+    check(Buffer.compare(got, bytes) === 0, `getNow returned wrong bytes for part ${name} ${when}`);
+  }
+}
+
+/** Cases for the optional method `getNow`. A store without the method passes them. */
+export const getNowCases: readonly SnapshotStoreCase[] = [
+  {
+    id: 'get-now',
+    title: 'if it has getNow, returns parts synchronously, and null for others and after close',
+    async run(bench) {
+      const store = await bench.open();
+      if (store.getNow === undefined) return;
+      const kept = checkpoint(1);
+      await bench.keep(store, kept);
+      expectReadable(store, kept, 'after its commit');
+      check(store.getNow(unknown) === null, 'getNow must return null for a part that was never put');
+      await bench.close(store);
+      check(store.getNow(kept.manifest.root) === null, 'getNow must return null after close');
+    },
+  },
+  {
+    id: 'get-now-stable',
+    title: 'if it has getNow, never changes the bytes that it has returned',
+    async run(bench) {
+      const store = await bench.open();
+      if (store.getNow === undefined) return;
+      const first = checkpoint(1);
+      await bench.keep(store, first);
+      const held = [...first.parts].map(([name, bytes]) => ({ name, bytes, got: store.getNow?.(name) }));
+      await bench.keep(store, checkpoint(2));
+      await bench.drop(store, first);
+      await bench.collected();
+      for (const { name, bytes, got } of held)
+        same([...(got ?? [])], [...bytes], `the bytes that getNow returned earlier for part ${name}`);
+    },
+  },
+  {
+    id: 'get-now-collection',
+    title: 'if it has getNow, finds the parts of a checkpoint during writes and garbage collection',
+    async run(bench) {
+      const store = await bench.open();
+      if (store.getNow === undefined) return;
+      const [dropped, kept] = [checkpoint(1, 400), checkpoint(2)];
+      for (const each of [dropped, kept]) await bench.keep(store, each);
+      const dropping = new Promise((resolve) => store.drop(dropped.manifest.anchor, resolve));
+      for (let step = 0; step < 100; step++) {
+        expectReadable(store, kept, 'while another checkpoint was removed');
+        await bench.harness.pass(1);
+      }
+      same(await bench.harness.drive(dropping), null, 'the error of the drop');
+      await bench.collected();
+      expectReadable(store, kept, 'after garbage collection');
+    },
+  },
+  {
+    id: 'get-now-damage',
+    title: 'if it has getNow, returns null for a damaged part, which can then be put again',
+    requires: ['damage'],
+    async run(bench) {
+      const store = await bench.open();
+      if (store.getNow === undefined) return;
+      const kept = checkpoint(10);
+      await bench.keep(store, kept);
+      for (const [name, bytes] of kept.parts) {
+        await bench.harness.damage(bytes);
+        check(store.getNow(name) === null, `getNow must return null for part ${name}, which is damaged`);
+        same(store.has(name), false, '`has` of a part that getNow found damaged');
+        await bench.put(store, new Map([[name, bytes]]));
+      }
+      expectReadable(store, kept, 'after it was put again');
+    },
+  },
+];
