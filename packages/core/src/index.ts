@@ -162,6 +162,7 @@ export {
   machineError,
 } from './machine/checked-machine.ts';
 export { CheckedSnapshot, type SnapshotOrigin } from './machine/checked-snapshot.ts';
+export type { CheckpointView, ItemChange, KeyPosition } from './machine/checkpoint-view.ts';
 export {
   decodeMachineVersion,
   encodeMachineVersion,
@@ -184,6 +185,11 @@ export {
   isOptionsObject,
   type OptionNames,
 } from './options/known-options.ts';
+export {
+  CheckpointViews,
+  type CheckpointViewsDeps,
+  type StoredCheckpoint,
+} from './paging/checkpoint-views.ts';
 export { checkedLogStore } from './plugin/checked-log-store.ts';
 export { checkedSnapshotStore } from './plugin/checked-snapshot-store.ts';
 export { checkedTransport } from './plugin/checked-transport.ts';

@@ -8,7 +8,7 @@ import { nameNewPart } from './part-name.ts';
 import { type CheckpointHeader, type CheckpointRoot, encodeRoot, type Section } from './root.ts';
 import type { CutPart } from './split-item.ts';
 import { TreeBuilder } from './tree-builder.ts';
-import { SpanComparison, type SpanPositions, type UnchangedRun } from './unchanged.ts';
+import { SpanComparison, type SpanPositions, type StoredBase, type UnchangedRun } from './unchanged.ts';
 
 /** The number of bytes charged to a step's budget for comparing one span of items, and for visiting one node of the previous Merkle tree. */
 const SPAN_COST = 16;
@@ -46,6 +46,11 @@ export interface CheckpointParts {
    * base.
    */
   readonly base?: CheckpointBase | null;
+  /**
+   * By default, a source whose spans come from a `CheckpointView` has that view as its base, if the formats are equal. Set this to true
+   * to read those items too.
+   */
+  readonly ignoresViews?: boolean;
 }
 
 /** A finished checkpoint. */
@@ -81,6 +86,7 @@ export class CheckpointCutter {
   #left = 0;
   #base: CheckpointBase | null = null;
   #result: CutCheckpoint | null = null;
+  #viewTime: number | null = null;
 
   /** @throws RangeError if the format is unknown or invalid. */
   constructor(deps: CheckpointParts) {
@@ -107,6 +113,11 @@ export class CheckpointCutter {
   /** The metadata that lets a later cutter build its checkpoint incrementally, or null while items remain. */
   get base(): CheckpointBase | null {
     return this.#base;
+  }
+
+  /** The group time of the checkpoint whose view has served as a base, or null if none has. */
+  get viewTime(): number | null {
+    return this.#viewTime;
   }
 
   /**
@@ -139,10 +150,11 @@ export class CheckpointCutter {
     for (const name of [...sources.keys()].sort()) {
       const source = sources.get(name) as ItemSource;
       const earlier = base?.encoding === encoding ? base.sections.get(name) : undefined;
-      const { runs, positions } = yield* this.#compare(source, earlier?.positions);
+      const { runs, positions, stored } = yield* this.#compare(source, earlier?.positions);
       const builder = new TreeBuilder(header.format, hasher, (part) => this.#out.push(part), memory);
       const section = { source, builder, runs: runs.reverse() };
-      if (earlier !== undefined) yield* this.#reuse(section, earlier.top, 0);
+      const top = stored === null ? earlier?.top : this.#topOf(stored);
+      if (top !== undefined) yield* this.#reuse(section, top, 0);
       yield* this.#addItems(section, source.length);
       sections.push({ name, ...builder.finish() });
       if (builder.top !== null && positions.size > 0) remembered.set(name, { top: builder.top, positions });
@@ -153,6 +165,15 @@ export class CheckpointCutter {
     this.#out.push({ name, bytes });
     this.#base = { encoding, sections: remembered };
     return { root, name, bytes: sections.reduce((sum, tree) => sum + tree.bytes, bytes.length) };
+  }
+
+  /** A view's spans vouch for the bytes of the items, so the state machine version does not matter. */
+  #topOf(stored: StoredBase): Subtree | undefined {
+    const { header, ignoresViews = false } = this.#deps;
+    if (ignoresViews || encodeFormat(stored.format).join() !== encodeFormat(header.format).join())
+      return undefined;
+    this.#viewTime = stored.time;
+    return stored.top();
   }
 
   *#compare(source: ItemSource, earlier: SpanPositions | undefined): Generator<void, SpanComparison> {

@@ -12,8 +12,13 @@ export interface Subtree extends Child {
    * of the tree.
    */
   readonly lookahead: number;
-  /** Null for a leaf. */
+  /** Null for a leaf, and for a node whose children are not remembered. */
   readonly outline: Outline | null;
+  /**
+   * Present if `crc` costs a read from disk. A parent that has fewer than this many bytes with this subtree is known not to end after
+   * it, so the CRC is not needed.
+   */
+  readonly noBoundaryBelow?: number;
 }
 
 /**
@@ -25,12 +30,12 @@ export class Outline {
   #part = new Uint8Array(0);
   readonly #crcs: number[] = [];
   readonly #lookaheads: number[] = [];
-  readonly #outlines: Outline[] = [];
+  readonly #outlines: (Outline | null)[] = [];
 
-  add({ crc, lookahead, outline }: Subtree): void {
+  add({ level, crc, lookahead, outline }: Subtree): void {
     this.#crcs.push(crc);
     this.#lookaheads.push(lookahead);
-    if (outline !== null) this.#outlines.push(outline);
+    if (level > 0) this.#outlines.push(outline);
   }
 
   /** Completes the outline with a copy of the encoded node. */

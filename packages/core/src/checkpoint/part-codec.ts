@@ -49,6 +49,8 @@ export class Leaf {
   /** The entries that refer to split items. */
   readonly splits: readonly SplitEntry[];
   readonly #bytes: Uint8Array;
+  /** The offset of each inline entry, and the complement of its index in `splits` for each other entry. */
+  #places: number[] | undefined;
 
   constructor(bytes: Uint8Array, items: number, splits: readonly SplitEntry[]) {
     this.#bytes = bytes;
@@ -58,6 +60,16 @@ export class Leaf {
 
   get entries(): readonly LeafEntry[] {
     return entriesOf(this.#bytes, this.splits);
+  }
+
+  /** Returns one entry, without creating the others. */
+  entryAt(index: number): LeafEntry {
+    this.#places ??= placesOf(this.#bytes);
+    const place = this.#places[index] as number;
+    if (place < 0) return this.splits[~place] as SplitEntry;
+    const reader = new ByteReader(this.#bytes);
+    reader.skip(place);
+    return { key: reader.raw(reader.varint() / 2), value: reader.bytes() };
   }
 }
 
@@ -90,6 +102,11 @@ export function writeEntry(writer: ByteWriter, entry: LeafEntry): void {
   } else {
     writer.u8(1).varint(entry.length).raw(nameToBytes(entry.top));
   }
+}
+
+/** Returns the size of an inner node's entry for a child, in bytes. */
+export function childBytes({ items, bytes }: Child): number {
+  return NAME_BYTES + varintBytes(items) + varintBytes(bytes);
 }
 
 export function writeChild(writer: ByteWriter, { name, items, bytes }: Child): void {
@@ -178,6 +195,26 @@ function entriesOf(bytes: Uint8Array, splits: readonly SplitEntry[]): LeafEntry[
     }
   }
   return entries;
+}
+
+function placesOf(bytes: Uint8Array): number[] {
+  const places: number[] = [];
+  const reader = new ByteReader(bytes);
+  reader.skip(LEAF_HEAD);
+  for (let split = 0; reader.remaining > 0; ) {
+    const { offset } = reader;
+    const head = reader.varint();
+    if (head % 2 === 0) {
+      reader.skip(head / 2);
+      reader.skip(reader.varint());
+      places.push(offset);
+    } else {
+      reader.varint();
+      reader.skip(NAME_BYTES);
+      places.push(~split++);
+    }
+  }
+  return places;
 }
 
 /** Like `compareBytes`, for two ranges of one array. */

@@ -8,7 +8,15 @@ import type { PartName } from '../storage/snapshot-store.ts';
 import { drawOf, endsAfter } from './border.ts';
 import type { CheckpointFormat } from './format.ts';
 import { Outline, type Subtree } from './outline.ts';
-import { inlineBytes, LEAF_HEAD, PartKind, varintBytes, writeChild, writeEntry } from './part-codec.ts';
+import {
+  childBytes,
+  inlineBytes,
+  LEAF_HEAD,
+  PartKind,
+  varintBytes,
+  writeChild,
+  writeEntry,
+} from './part-codec.ts';
 import { ownMemory, type PartMemory } from './part-memory.ts';
 import { NAME_BYTES, nameNewPart } from './part-name.ts';
 import { type CutPart, cutSplitItem, splitLength, splitPartBytes } from './split-item.ts';
@@ -32,11 +40,11 @@ interface OpenNode {
   below: number;
   /** The child that was added last, for inner nodes. */
   child: Subtree | null;
-  /** Null for a leaf. */
-  readonly outline: Outline | null;
+  /** Null for a leaf, and for a node with a child whose CRC costs a read. */
+  outline: Outline | null;
   /** The number of items in the tree up to the end of this node. */
   end: number;
-  /** The CRC-32 of the last key in the node's subtree. */
+  /** The CRC-32 of a leaf's last key. */
   crc: number;
 }
 
@@ -102,7 +110,7 @@ export class TreeBuilder {
     const bytes = 1 + varintBytes(length) + NAME_BYTES;
     const node = this.#nodeFor(0, bytes);
     writeEntry(node.writer, { length, top: next.value });
-    this.#added(0, node, bytes, 1, splitPartBytes(length, this.#format), crc, this.#items);
+    this.#addedItem(node, bytes, splitPartBytes(length, this.#format), crc);
   }
 
   /**
@@ -116,7 +124,7 @@ export class TreeBuilder {
     const crc = this.#follow(item.key);
     const node = this.#nodeFor(0, bytes);
     writeEntry(node.writer, item);
-    this.#added(0, node, bytes, 1, 0, crc, this.#items);
+    this.#addedItem(node, bytes, 0, crc);
     return true;
   }
 
@@ -177,21 +185,13 @@ export class TreeBuilder {
     return node;
   }
 
-  #added(
-    level: number,
-    node: OpenNode,
-    bytes: number,
-    items: number,
-    below: number,
-    crc: number,
-    end: number,
-  ): void {
-    node.count += 1;
-    node.items += items;
-    node.below += below;
-    node.crc = crc;
-    node.end = end;
-    if (endsAfter(drawOf(crc, level), bytes, node.writer.length, this.#format)) this.#close(level, node);
+  #addedItem(leaf: OpenNode, bytes: number, below: number, crc: number): void {
+    leaf.count += 1;
+    leaf.items += 1;
+    leaf.below += below;
+    leaf.crc = crc;
+    leaf.end = this.#items;
+    if (endsAfter(drawOf(crc, 0), bytes, leaf.writer.length, this.#format)) this.#close(0, leaf);
   }
 
   #close(level: number, node: OpenNode): void {
@@ -202,7 +202,8 @@ export class TreeBuilder {
     bytes.set(node.writer.finish());
     const name = nameNewPart(bytes, this.#hasher);
     this.#emit({ name, bytes });
-    const { items, below, crc, outline, end } = node;
+    const { items, below, outline, end } = node;
+    const { crc } = node.child ?? node;
     outline?.close(bytes);
     const lookahead = this.#seen - end;
     this.#addToParent({ name, items, bytes: below + size, level, crc, lookahead, outline }, end);
@@ -211,11 +212,19 @@ export class TreeBuilder {
   #addToParent(child: Subtree, end: number): void {
     const level = child.level + 1;
     this.#closedLevels = Math.max(this.#closedLevels, level);
-    const length = NAME_BYTES + varintBytes(child.items) + varintBytes(child.bytes);
+    const length = childBytes(child);
     const parent = this.#nodeFor(level, length);
     writeChild(parent.writer, child);
     parent.child = child;
-    parent.outline?.add(child);
-    this.#added(level, parent, length, child.items, child.bytes, child.crc, end);
+    parent.count += 1;
+    parent.items += child.items;
+    parent.below += child.bytes;
+    parent.end = end;
+    const { noBoundaryBelow } = child;
+    if (noBoundaryBelow === undefined) parent.outline?.add(child);
+    else parent.outline = null;
+    const size = parent.writer.length;
+    if (size < Math.max(this.#format.minBytes, noBoundaryBelow ?? 0)) return;
+    if (endsAfter(drawOf(child.crc, level), length, size, this.#format)) this.#close(level, parent);
   }
 }

@@ -1,8 +1,10 @@
 import type { Codec } from '../codec/codec.ts';
 import { SmaltiError } from '../errors/smalti-error.ts';
+import type { CheckpointViews } from '../paging/checkpoint-views.ts';
 import { type PluginDescriptor, PluginMismatch } from '../plugin/descriptor.ts';
 import { checkedCodec, missingMethod, synchronous, wrongResult } from '../plugin/returned-values.ts';
 import { CheckedSnapshot } from './checked-snapshot.ts';
+import type { CheckpointView } from './checkpoint-view.ts';
 import type { ApplyContext, Snapshot, SnapshotStateMachine, StateMachine } from './state-machine.ts';
 
 const METHODS = [
@@ -19,6 +21,7 @@ const METHODS = [
   'createSnapshot',
   'emptySnapshot',
   'installSnapshot',
+  'openSnapshot',
 ] as const;
 type Method = (typeof METHODS)[number];
 const CODECS = ['commands', 'queries', 'results'] as const;
@@ -36,6 +39,7 @@ export interface MachineListener {
  *
  * - A promise or a result of the wrong shape throws `PluginMismatch`, which names the method.
  * - A call that applies an entry begins a batch. Any other call ends the batch first.
+ * - After a view has failed to read a chunk, a call that uses the state throws `OFFLINE`, whatever the machine has made of the failure.
  * - After `close`, no call reaches the machine or its snapshots.
  */
 export class CheckedMachine<Command, Query, Result> implements StateMachine<Command, Query, Result> {
@@ -61,13 +65,19 @@ export class CheckedMachine<Command, Query, Result> implements StateMachine<Comm
   declare readonly createSnapshot?: (version: number) => CheckedSnapshot;
   declare readonly emptySnapshot?: (version: number) => CheckedSnapshot;
   declare readonly installSnapshot?: (snapshot: Snapshot) => void;
+  declare readonly openSnapshot?: (view: CheckpointView, version: number) => CheckedSnapshot | null;
+  readonly needsPaging: boolean;
   listener: MachineListener | null = null;
+  /** The views that the machine reads, or null without paging. */
+  views: CheckpointViews | null = null;
   /** True while the machine is changing its state. A read that the machine itself starts meanwhile would see half of the change. */
   isChanging = false;
   readonly #names: Readonly<Record<Method, string>>;
   readonly #hasBatches: boolean;
   readonly #snapshots = new Set<CheckedSnapshot>();
   #isInBatch = false;
+  /** True while the machine's data is what an earlier process has left, which nothing has verified. */
+  #isUnverified: boolean;
   /** The error that every further call throws, or null. */
   #refusal: SmaltiError | null = null;
   #closing: Promise<void> | undefined;
@@ -85,6 +95,8 @@ export class CheckedMachine<Command, Query, Result> implements StateMachine<Comm
     this.version = inner.version ?? 1;
     this.oldestVersion = inner.oldestVersion ?? 1;
     this.freshResults = inner.freshResults ?? false;
+    this.needsPaging = Reflect.get(inner, 'needsPaging') === true;
+    this.#isUnverified = this.needsPaging;
     this.commands = checkedCodec(inner.commands, 'commands', name);
     this.queries = checkedCodec(inner.queries, 'queries', name);
     this.results = checkedCodec(inner.results, 'results', name);
@@ -110,13 +122,40 @@ export class CheckedMachine<Command, Query, Result> implements StateMachine<Comm
       return synchronous(this.inner.apply(command, context), this.#names.apply);
     } finally {
       this.isChanging = false;
+      this.checkReads();
     }
   }
 
   query(query: Query): Result {
     this.#leaveBatch();
+    this.checkReads();
     if (typeof this.inner.query !== 'function') throw missingMethod(this.#names.query);
-    return synchronous(this.inner.query(query), this.#names.query);
+    try {
+      return synchronous(this.inner.query(query), this.#names.query);
+    } finally {
+      this.checkReads();
+    }
+  }
+
+  /** @throws PluginMismatch if the machine's value is not a number of bytes. */
+  get overlayBytes(): number {
+    const bytes: unknown = Reflect.get(this.inner, 'overlayBytes') ?? 0;
+    if (typeof bytes === 'number' && bytes >= 0) return bytes;
+    throw wrongResult(`overlayBytes of ${this.descriptor.name}`, bytes, 'a number of bytes');
+  }
+
+  /** True from a failed read of a view until the repair. No result of the machine counts meanwhile. */
+  get isDamaged(): boolean {
+    return this.views !== null && this.views.damage !== null;
+  }
+
+  /** Call this before and after code that reads {@link inner}. @throws SmaltiError `OFFLINE` if the state may not be used. */
+  checkReads(): void {
+    if (this.views === null) return;
+    const cause = /* mark: damage-flag */ this.views.damage;
+    if (cause === null && !this.#isUnverified) return;
+    const why = cause === null ? 'has not loaded its state yet' : `cannot read its state (${cause.message})`;
+    throw new SmaltiError('OFFLINE', `this node ${why}: try another node`, { retryable: true, cause });
   }
 
   /** Ends the open batch, if there is one. An error goes to the listener. */
@@ -151,19 +190,27 @@ export class CheckedMachine<Command, Query, Result> implements StateMachine<Comm
       (method: Method) =>
       (...args: unknown[]): unknown => {
         this.#beginBatch();
-        return this.#call(method, args);
+        return this.#callOnState(method, args);
       };
     const betweenBatches = (method: Method, argument: unknown): unknown => {
       this.#leaveBatch();
-      return this.#call(method, [argument]);
+      return this.#callOnState(method, [argument]);
+    };
+    // These methods do not use the current state, so they work during its repair too.
+    const loading = (method: Method, ...args: unknown[]): unknown => {
+      this.#leaveBatch();
+      return this.#call(method, args);
     };
     const milliseconds = (method: Method) => (version?: number) => {
-      const ms = betweenBatches(method, version) ?? null;
+      let ms: unknown = null;
+      try {
+        if (!this.#isUnverified) ms = betweenBatches(method, version) ?? null;
+      } catch (error) {
+        if (!this.isDamaged) throw error;
+      }
       if (ms === null || (typeof ms === 'number' && !Number.isNaN(ms))) return ms;
       throw wrongResult(this.#names[method], ms, 'a number of milliseconds, or null');
     };
-    const snapshot = (method: Method) => (version: number) =>
-      this.#track(betweenBatches(method, version) as Snapshot, method);
     const applyBatch = applying('applyBatch');
     return {
       applyBatch: (commands: readonly Command[], contexts: readonly ApplyContext[]) => {
@@ -177,28 +224,48 @@ export class CheckedMachine<Command, Query, Result> implements StateMachine<Comm
       setCalendarLead: applying('setCalendarLead'),
       nextDeadline: milliseconds('nextDeadline'),
       calendarLead: milliseconds('calendarLead'),
-      createSnapshot: snapshot('createSnapshot'),
-      emptySnapshot: snapshot('emptySnapshot'),
-      installSnapshot: (given: Snapshot) =>
-        void betweenBatches('installSnapshot', given instanceof CheckedSnapshot ? given.inner : given),
+      createSnapshot: (version: number) =>
+        this.#track(betweenBatches('createSnapshot', version), 'createSnapshot'),
+      emptySnapshot: (version: number) => this.#track(loading('emptySnapshot', version), 'emptySnapshot'),
+      openSnapshot: (view: CheckpointView, version: number) => {
+        const snapshot = loading('openSnapshot', view, version);
+        return snapshot === null ? null : this.#track(snapshot, 'openSnapshot');
+      },
+      installSnapshot: (given: Snapshot) => {
+        loading('installSnapshot', given instanceof CheckedSnapshot ? given.inner : given);
+        this.#isUnverified = false;
+        this.checkReads();
+      },
     };
   }
 
-  #track(inner: Snapshot, method: Method): CheckedSnapshot {
-    const snapshot = new CheckedSnapshot(inner, {
+  #track(inner: unknown, method: Method): CheckedSnapshot {
+    const snapshot = new CheckedSnapshot(inner as Snapshot, {
       method: this.#names[method],
       released: (each, error) => {
         this.#snapshots.delete(each);
         if (error !== null) this.listener?.releaseFailed(error);
       },
+      ...(method === 'createSnapshot' ? { checkRead: () => this.checkReads() } : {}),
     });
     this.#snapshots.add(snapshot);
     return snapshot;
   }
 
+  #callOnState(method: Method, args: readonly unknown[]): unknown {
+    this.checkReads();
+    try {
+      return this.#call(method, args);
+    } finally {
+      this.checkReads();
+    }
+  }
+
   #beginBatch(): void {
+    this.checkReads();
     if (this.#hasBatches && !this.#isInBatch && this.#refusal === null)
       this.#isInBatch = this.#callHook('beginBatch');
+    if (this.#hasBatches) this.checkReads();
     if (this.#refusal !== null) throw this.#refusal;
   }
 
@@ -213,6 +280,8 @@ export class CheckedMachine<Command, Query, Result> implements StateMachine<Comm
       if (this.#has(hook)) this.#call(hook, []);
       return true;
     } catch (error) {
+      // The repair replaces the whole state, so this failure need not be final.
+      if (this.isDamaged) return false;
       this.#refusal = machineError(this.#names[hook], error);
       this.listener?.failed(this.#refusal);
       return false;

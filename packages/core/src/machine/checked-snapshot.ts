@@ -1,4 +1,5 @@
 import { isBytes, missingMethod, synchronous, wrongResult } from '../plugin/returned-values.ts';
+import type { CheckpointView } from './checkpoint-view.ts';
 import type { Snapshot, SnapshotItem, SnapshotSpan } from './state-machine.ts';
 
 /** Where a snapshot comes from. */
@@ -7,6 +8,8 @@ export interface SnapshotOrigin {
   readonly method: string;
   /** Called once, after the release. `error` is null unless `release` threw or returned a promise. */
   released(snapshot: CheckedSnapshot, error: Error | null): void;
+  /** Called after the items or the length were read. It throws if the result must be discarded. */
+  readonly checkRead?: () => void;
 }
 
 /** Calls a state machine's snapshot. Each method but `release` throws `PluginMismatch` if the result breaks the contract. */
@@ -28,6 +31,7 @@ export class CheckedSnapshot implements Snapshot {
 
   get length(): number {
     const { length } = this.#open();
+    this.#origin.checkRead?.();
     if (isCount(length)) return length;
     throw wrongResult(
       this.#nameOf('length'),
@@ -38,6 +42,7 @@ export class CheckedSnapshot implements Snapshot {
 
   items(from: number, to: number): readonly SnapshotItem[] {
     const items = this.#call('items', from, to);
+    this.#origin.checkRead?.();
     if (!Array.isArray(items) || items.length !== to - from)
       throw wrongResult(
         this.#nameOf('items'),
@@ -56,6 +61,16 @@ export class CheckedSnapshot implements Snapshot {
 
   append(items: readonly SnapshotItem[]): void {
     this.#call('append', items);
+  }
+
+  get isPaged(): boolean {
+    return this.inner.isPaged === true;
+  }
+
+  /** Releases the view if the snapshot has no use for it. */
+  stored(view: CheckpointView): void {
+    if (this.#open().stored === undefined) view.release();
+    else this.#call('stored', view);
   }
 
   /** Never throws, because a failed release leaves the state intact. Further calls do nothing. */
@@ -82,7 +97,7 @@ export class CheckedSnapshot implements Snapshot {
     }
   }
 
-  #call(method: 'items' | 'append' | 'release' | 'spans', ...args: unknown[]): unknown {
+  #call(method: 'items' | 'append' | 'release' | 'spans' | 'stored', ...args: unknown[]): unknown {
     const inner = this.#open();
     if (typeof inner[method] !== 'function') throw missingMethod(this.#nameOf(method));
     return synchronous(Reflect.apply(inner[method], inner, args), this.#nameOf(method));

@@ -2,6 +2,7 @@ import type { Codec } from '../codec/codec.ts';
 import type { PluginDescriptor } from '../plugin/descriptor.ts';
 import type { Cursor } from '../vocabulary/cursor.ts';
 import type { GroupId, NetworkId } from '../vocabulary/ids.ts';
+import type { CheckpointView } from './checkpoint-view.ts';
 
 /** The context of an applied entry. Every field is the same on every replica. */
 export interface ApplyContext {
@@ -194,6 +195,19 @@ export interface Snapshot {
    * object is always correct. The runtime calls this only on the result of `createSnapshot`, and iterates in time slices.
    */
   spans?(): Iterable<SnapshotSpan>;
+  /**
+   * With paging, the runtime calls this at most once, when the snapshot's items are on disk. `view` has the same items, and the state
+   * machine must release it. The machine can now drop the changes up to this snapshot from memory, but must keep later ones. A snapshot
+   * may be released without this call. An error stops applying on this node.
+   *
+   * If `openSnapshot` has returned null, the runtime calls this on the result of `emptySnapshot`, right after `installSnapshot`.
+   */
+  stored?(view: CheckpointView): void;
+  /**
+   * True if the state has no copy besides a view and the changes since, as with a `PagedStore` alone. The periodic checkpoint that reads
+   * the whole state is then replaced by a check of the stored chunks.
+   */
+  readonly isPaged?: boolean;
 }
 
 /**
@@ -231,6 +245,21 @@ export interface SnapshotStateMachine<Command, Query, Result> extends StateMachi
    * has another number of items than the installed one.
    */
   installSnapshot(snapshot: Snapshot): void;
+  /**
+   * With paging, the runtime calls this in place of `emptySnapshot` and `append`, at every start and install. It returns a snapshot that
+   * reads its items from `view`, and must not change the state. The state machine must release the view when nothing reads it any more.
+   * No command is applied between this call and `installSnapshot`.
+   *
+   * Return null to have the items appended to `emptySnapshot` after all. The view then stays with the runtime.
+   */
+  openSnapshot?(view: CheckpointView, version: number): Snapshot | null;
+  /**
+   * With paging, the memory of the changes that no view holds yet, in bytes. The runtime reads it before each entry, and writes a
+   * checkpoint when it exceeds the limit.
+   */
+  readonly overlayBytes?: number;
+  /** True if the state outlasts the process, so that a replay without paging would apply commands twice. A node without paging refuses to start. */
+  readonly needsPaging?: boolean;
 }
 
 /** Returns true if the state machine supports snapshots. */

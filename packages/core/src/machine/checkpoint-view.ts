@@ -1,0 +1,48 @@
+import type { PartName } from '../storage/snapshot-store.ts';
+import type { SnapshotItem, SnapshotSpan } from './state-machine.ts';
+
+/** The place of a key among the items of a view. */
+export interface KeyPosition {
+  /** The number of items whose keys sort before the key. */
+  readonly rank: number;
+  /** The key's value, or undefined if the view does not have the key. */
+  readonly value: Uint8Array | undefined;
+}
+
+/** A key whose value differs between two checkpoints. */
+export interface ItemChange {
+  readonly key: Uint8Array;
+  /** The new value, or undefined if the key was deleted. */
+  readonly value: Uint8Array | undefined;
+}
+
+/**
+ * The state machine's items in a checkpoint on disk. A view never changes. It reads and verifies chunks on demand, synchronously, through
+ * a bounded cache. The bytes that it returns belong to the caller.
+ *
+ * A method throws if a chunk is damaged or missing. The runtime then discards the result of the state machine's current call, even if the
+ * machine catches the error, and repairs the state.
+ */
+export interface CheckpointView {
+  /** The checkpoint's root hash, or null for the empty state with which a group starts. */
+  readonly root: PartName | null;
+  /** The number of items. */
+  readonly length: number;
+  seek(key: Uint8Array): KeyPosition;
+  /** Returns the items `from`, inclusive, to `to`, exclusive. Their leaves are not added to the cache, so a scan evicts nothing. */
+  items(from: number, to: number): readonly SnapshotItem[];
+  /**
+   * Returns a span for `Snapshot.spans`, which declares that the snapshot has these items unchanged. A checkpoint reuses their chunks
+   * without reading them. All such spans of one snapshot must come from one view that is not released, in ascending order.
+   */
+  span(from: number, to: number): SnapshotSpan;
+  /**
+   * Returns the changes that turn the checkpoint `root` into this one, in key order. The cost grows with the changes, not with the state.
+   * A `root` of null stands for the empty state. The result can be iterated once, until this view is released.
+   *
+   * Returns null if this node no longer has that checkpoint, and during a repair, when the machine's own data cannot be trusted.
+   */
+  changesSince(root: PartName | null): Iterable<ItemChange> | null;
+  /** Lets the store delete the checkpoint's chunks. The view cannot be read afterwards. Further calls do nothing. */
+  release(): void;
+}

@@ -1,0 +1,268 @@
+import { often } from '@smalti/config/thorough';
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import {
+  CheckpointCutter,
+  type CheckpointFormat,
+  type CheckpointView,
+  CheckpointViews,
+  DamagedPart,
+  itemSource,
+  type Manifest,
+  type PartName,
+  type SnapshotItem,
+  type SnapshotSpan,
+  toHex,
+} from '../../src/index.ts';
+import { nodeHasher } from '../node-hasher.ts';
+import { cutAll, FORMAT, header, item, noise, type Parts, SMALL } from './parties.ts';
+
+/** In this format, tree nodes have about eight children, and often end because the next entry does not fit. */
+const TIGHT: CheckpointFormat = { version: 1, minBytes: 256, targetBytes: 300, maxBytes: 400 };
+/** In this format, almost every node ends because the next entry does not fit. */
+const OVERFLOWING: CheckpointFormat = { version: 1, minBytes: 256, targetBytes: 499, maxBytes: 500 };
+
+/** The chunks of some checkpoints, and views of them. */
+class Shelf {
+  readonly parts: Parts = new Map();
+  readonly manifests: Manifest[] = [];
+  readonly leases: (PartName | null)[] = [];
+  readonly views: CheckpointViews;
+
+  constructor(cacheBytes = 1 << 24) {
+    const lease = (root: PartName | null) => {
+      this.leases.push(root);
+      return { root, renew() {}, release: () => void this.leases.splice(this.leases.indexOf(root), 1) };
+    };
+    const getNow = (name: PartName) => this.parts.get(name) ?? null;
+    const store = { getNow, lease, manifests: () => this.manifests };
+    this.views = new CheckpointViews({ store, hasher: nodeHasher, cacheBytes });
+  }
+
+  open(items: readonly SnapshotItem[], format = SMALL, isRepair = false): CheckpointView {
+    const { checkpoint, parts } = cutAll({ machine: items }, format);
+    for (const [name, bytes] of parts) this.parts.set(name, bytes);
+    return this.views.open(checkpoint, isRepair);
+  }
+}
+
+/** Returns items with the even numbers as keys. */
+const evenItems = (count: number, bytes: (i: number) => number = () => 60) =>
+  Array.from({ length: count }, (_, i) => item(2 * i, 0, bytes(i)));
+const mixedSizes = (i: number) => (i % 50 === 7 ? 5_000 : i % 9 === 0 ? 600 : 20 + (i % 40));
+const shown = (items: Iterable<{ key: Uint8Array; value: Uint8Array | undefined }>) =>
+  [...items].map(({ key, value }) => `${toHex(key)} ${value && toHex(value)}`);
+
+/** Each edit sets the key with that number to an item of that size, or deletes it if the size is 0. */
+type Edits = ReadonlyMap<number, number>;
+
+/** Applies edits to a view of {@link evenItems}, and returns the new items with their spans. */
+function edited(view: CheckpointView, before: readonly SnapshotItem[], edits: Edits) {
+  const items: SnapshotItem[] = [];
+  const spans: SnapshotSpan[] = [];
+  let rank = 0;
+  const keep = (end: number) => {
+    items.push(...before.slice(rank, end));
+    spans.push(view.span(rank, end));
+    rank = end;
+  };
+  for (const [key, bytes] of [...edits].sort(([a], [b]) => a - b)) {
+    keep(Math.min(before.length, Math.ceil(key / 2)));
+    if (key % 2 === 0 && rank < before.length) rank += 1;
+    if (bytes === 0) continue;
+    items.push(item(key, 1, bytes));
+    spans.push({ length: 1 });
+  }
+  keep(before.length);
+  return { items, spans };
+}
+
+function cutOver(items: readonly SnapshotItem[], spans: readonly SnapshotSpan[], format: CheckpointFormat) {
+  const sections = new Map([['machine', { ...itemSource(items), spans: () => spans }]]);
+  const cutter = new CheckpointCutter({ header: header(format), sections, hasher: nodeHasher });
+  const names: PartName[] = [];
+  while (cutter.result === null) names.push(...cutter.step(4_096).map(({ name }) => name));
+  return { name: cutter.result.name, names, done: cutter.done };
+}
+
+const edits = (count: number) =>
+  fc
+    .array(fc.tuple(fc.nat(2 * count + 3), fc.constantFrom(0, 0, 20, 61, 140, 390, 700)), { maxLength: 6 })
+    .map((pairs): Edits => new Map(pairs));
+
+describe('a view', () => {
+  it.each([0, 20_000, 1 << 24])('finds every key and every gap with a cache of %d bytes', (cacheBytes) => {
+    const shelf = new Shelf(cacheBytes);
+    const items = evenItems(200, mixedSizes);
+    const view = shelf.open(items);
+    for (let key = 0; key <= 400; key += cacheBytes === 0 ? 7 : 1) {
+      const { rank, value } = view.seek(item(key).key);
+      const expected = key % 2 === 0 ? items[key / 2]?.value : undefined;
+      expect([rank, value && toHex(value)]).toEqual([Math.ceil(key / 2), expected && toHex(expected)]);
+      expect(shelf.views.cachedBytes).toBeLessThanOrEqual(cacheBytes);
+    }
+    expect(view.seek(new Uint8Array(0))).toEqual({ rank: 0, value: undefined });
+    expect(shown(view.items(3, 190))).toEqual(shown(items.slice(3, 190)));
+  });
+
+  it('finds keys that are longer than a segment', () => {
+    const items = [1, 2, 3].map((i) => ({
+      key: new Uint8Array(5_000).fill(i, 4_999),
+      value: noise(9_000, i),
+    }));
+    const view = new Shelf().open(items);
+    expect(items.map(({ key }) => view.seek(key))).toEqual(items.map(({ value }, rank) => ({ rank, value })));
+  });
+
+  it('returns bytes that the caller may change', () => {
+    const items = evenItems(10, mixedSizes);
+    const view = new Shelf().open(items);
+    for (const { key } of items) view.seek(key).value?.fill(0);
+    for (const { key, value } of view.items(0, 10)) [key, value].map((bytes) => bytes.fill(0));
+    expect(shown(items.map(({ key }) => ({ key, value: view.seek(key).value })))).toEqual(shown(items));
+  });
+
+  it('reads few chunks for its first key, none for the same key again, and caches no leaf of a scan', () => {
+    const shelf = new Shelf();
+    const view = shelf.open(
+      evenItems(20_000, () => 120),
+      FORMAT,
+    );
+    expect(shelf.views.coldReads).toBe(0);
+    view.seek(item(12_346).key);
+    const { coldReads } = shelf.views;
+    expect(coldReads).toBeLessThan(25);
+    view.seek(item(12_346).key);
+    expect(shelf.views.coldReads).toBe(coldReads);
+    view.items(0, view.length);
+    expect(shelf.views.cachedBytes).toBeLessThan(400_000);
+  });
+
+  it.each(['missing', 'changed'])('throws and records damage for every chunk that is %s', (fault) => {
+    const shelf = new Shelf(0);
+    const items = evenItems(60, mixedSizes);
+    shelf.open(items);
+    const checkpoint = cutAll({ machine: items }, SMALL).checkpoint;
+    for (const [name, bytes] of [...shelf.parts].filter(([each]) => each !== checkpoint.name)) {
+      if (fault === 'missing') shelf.parts.delete(name);
+      else
+        shelf.parts.set(
+          name,
+          bytes.map((byte, i) => (i === bytes.length - 1 ? byte ^ 1 : byte)),
+        );
+      expect(() => shelf.views.open(checkpoint).items(0, 60)).toThrow(DamagedPart);
+      expect(shelf.views.damage?.part).toBe(name);
+      shelf.parts.set(name, bytes);
+    }
+  });
+
+  it('leases its checkpoint until it is released, or a repair replaces it', () => {
+    const shelf = new Shelf();
+    const [first, second, third] = [1, 2, 3].map((count) => shelf.open(evenItems(count))) as CheckpointView[];
+    first?.release();
+    expect(() => first?.seek(item(0).key)).toThrow('was released');
+    shelf.views.repair(third as CheckpointView, () => {});
+    expect(shelf.leases).toEqual([second?.root, third?.root]);
+    shelf.views.report(new DamagedPart(second?.root as PartName, 'it is missing'));
+    shelf.views.repair(third as CheckpointView, () => {});
+    expect([shelf.leases, shelf.views.damage]).toEqual([[third?.root], null]);
+  });
+});
+
+describe('a checkpoint over a view', () => {
+  it.each([
+    ['tight', TIGHT, mixedSizes],
+    ['overflowing', OVERFLOWING, () => 230],
+  ] as const)('equals a full one, and returns every new chunk, with %s nodes', (_, format, sizeOf) => {
+    const before = evenItems(400, sizeOf);
+    const shelf = new Shelf();
+    const view = shelf.open(before, format);
+    const property = fc.property(edits(400), (changes) => {
+      const { items, spans } = edited(view, before, changes);
+      const full = cutAll({ machine: items }, format);
+      const { name, names } = cutOver(items, spans, format);
+      expect(name).toBe(full.checkpoint.name);
+      expect(full.order.filter((each) => !shelf.parts.has(each) && !names.includes(each))).toEqual([]);
+    });
+    void fc.assert(property, { numRuns: often(40, 2_000) });
+  });
+
+  it('equals a full one when the child after an inner node that overflowed shrinks so much that it fits', () => {
+    // The entry of a leaf with a long item is a byte longer. With this limit, that byte decides whether the twelfth entry fits.
+    const format = { version: 1, minBytes: 256, targetBytes: 432, maxBytes: 433 };
+    const before = evenItems(150, () => 400);
+    const view = new Shelf().open(before, format);
+    for (let rank = 0; rank < 60; rank++) {
+      const { items, spans } = edited(view, before, new Map([[2 * rank + 1, 100]]));
+      expect(cutOver(items, spans, format).name).toBe(cutAll({ machine: items }, format).checkpoint.name);
+    }
+  });
+
+  it('reads little for one change', () => {
+    const shelf = new Shelf();
+    const before = evenItems(20_000, () => 120);
+    const { items, spans } = edited(shelf.open(before, FORMAT), before, new Map([[9_001, 120]]));
+    expect(cutOver(items, spans, FORMAT).done).toBeLessThan(20_000);
+    expect(shelf.views.coldReads).toBeLessThan(80);
+  });
+
+  it('reads all items if the format differs', () => {
+    const before = evenItems(100);
+    const view = new Shelf().open(before);
+    const { name } = cutOver(before, [view.span(0, 100)], TIGHT);
+    expect(name).toBe(cutAll({ machine: before }, TIGHT).checkpoint.name);
+  });
+
+  it('fails for spans of two views, of a released view, or out of order', () => {
+    const shelf = new Shelf();
+    const items = evenItems(4);
+    const [one, other] = [shelf.open(items), shelf.open(items)];
+    expect(() => cutOver(items, [one.span(0, 2), other.span(2, 4)], SMALL)).toThrow('two views');
+    expect(() => cutOver(items, [one.span(2, 4), one.span(0, 2)], SMALL)).toThrow('ascending order');
+    const span = one.span(0, 4);
+    one.release();
+    expect(() => cutOver(items, [span], SMALL)).toThrow('was released');
+  });
+});
+
+describe('the changes since another checkpoint', () => {
+  it('are exactly the keys that differ', () => {
+    const before = evenItems(300, mixedSizes);
+    const shelf = new Shelf();
+    const old = shelf.open(before, TIGHT);
+    const property = fc.property(edits(300), fc.constantFrom(TIGHT, SMALL), (changes, format) => {
+      const view = shelf.open(edited(old, before, changes).items, format);
+      const expected = [...changes]
+        .filter(([key, bytes]) => bytes > 0 || (key % 2 === 0 && key < 600))
+        .sort(([a], [b]) => a - b)
+        .map(([key, bytes]) =>
+          bytes === 0 ? { key: item(key).key, value: undefined } : item(key, 1, bytes),
+        );
+      expect(shown(view.changesSince(old.root) ?? [])).toEqual(shown(expected));
+      view.release();
+    });
+    void fc.assert(property, { numRuns: often(25, 1_000) });
+    expect(shelf.leases).toEqual([old.root]);
+    expect(shown(old.changesSince(null) ?? [])).toEqual(shown(before));
+  });
+
+  it('cost few reads', () => {
+    const shelf = new Shelf();
+    const before = evenItems(20_000, () => 120);
+    const old = shelf.open(before, FORMAT);
+    const view = shelf.open(edited(old, before, new Map([[9_001, 120]])).items, FORMAT);
+    expect([...(view.changesSince(old.root) ?? [])]).toHaveLength(1);
+    expect(shelf.views.coldReads).toBeLessThan(20);
+  });
+
+  it('are unknown for a checkpoint that may be incomplete, and during a repair', () => {
+    const shelf = new Shelf();
+    const old = shelf.open(evenItems(5));
+    const view = shelf.open(evenItems(6));
+    expect(shelf.open(evenItems(6), SMALL, true).changesSince(old.root)).toBeNull();
+    old.release();
+    expect(view.changesSince(old.root)).toBeNull();
+    shelf.manifests.push({ root: old.root } as Manifest);
+    expect([...(view.changesSince(old.root) ?? [])]).toHaveLength(1);
+  });
+});
