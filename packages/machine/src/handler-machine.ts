@@ -1,5 +1,6 @@
 import {
   type ApplyContext,
+  type CheckpointView,
   type Codec,
   type PluginDescriptor,
   RejectCommand,
@@ -8,6 +9,7 @@ import {
 import { operationNamed } from './call-codecs.ts';
 import type { Handler, HandlerTable } from './handler-table.ts';
 import { HandlerScope, MapReader, MapWriter } from './machine-map.ts';
+import { PagedState } from './paged-state.ts';
 import { Store } from './store.ts';
 import type { DefinedMachine, MachineCommand, MachineDefinition, MachineQuery } from './types.ts';
 import { inputCodec } from './value-codec.ts';
@@ -25,7 +27,7 @@ export class HandlerMachine implements DefinedMachine {
   readonly queries: Codec<MachineQuery>;
   readonly results: Codec<unknown>;
   readonly #table: HandlerTable;
-  #store = new Store();
+  #store: Store | PagedState = new Store();
 
   constructor(table: HandlerTable, signature: string, codecs: MachineDefinition['codecs']) {
     const { name, version } = table;
@@ -40,6 +42,10 @@ export class HandlerMachine implements DefinedMachine {
   }
 
   get memory(): number {
+    return this.#store.bytes;
+  }
+
+  get overlayBytes(): number {
     return this.#store.bytes;
   }
 
@@ -85,17 +91,29 @@ export class HandlerMachine implements DefinedMachine {
   }
 
   createSnapshot(): Snapshot {
-    return this.#store.clone();
+    return this.#store instanceof PagedState ? this.#store.capture() : this.#store.clone();
   }
 
   emptySnapshot(): Snapshot {
     return new Store();
   }
 
+  openSnapshot(view: CheckpointView): Snapshot {
+    return new PagedState(view);
+  }
+
   installSnapshot(snapshot: Snapshot): void {
-    if (!(snapshot instanceof Store)) throw new TypeError('the snapshot belongs to another kind of machine');
+    const before = this.#store;
     // The runtime releases the snapshot after this call.
-    this.#store = /* mark: installed-store */ snapshot.clone();
+    if (snapshot instanceof Store) {
+      this.#store = /* mark: installed-store */ snapshot.clone();
+    } else if (snapshot instanceof PagedState) {
+      this.#store = new PagedState();
+      this.#store.install(snapshot);
+    } else {
+      throw new TypeError('the snapshot belongs to another kind of machine');
+    }
+    if (before instanceof PagedState) before.release();
   }
 
   #handlerOf(kind: 'command' | 'query', name: string, version: number): Handler {

@@ -1,4 +1,5 @@
 import { binaryToBytes, decodeText, encodeText, stringOf } from './binary-string.ts';
+import { PagedState } from './paged-state.ts';
 import type { Store } from './store.ts';
 import { valueCodec } from './value-codec.ts';
 
@@ -38,34 +39,57 @@ export interface MachineMap<V> extends ReadonlyMachineMap<V> {
   update(key: string, change: (value: Immutable<V> | undefined) => Immutable<V>): Immutable<V>;
   /** Returns true if the key existed. */
   delete(key: string): boolean;
-  /** Deletes all keys, in linear time. */
+  /** Deletes all keys. That takes linear time, except for the keys that a paged node has only on disk. */
   clear(): void;
 }
 
 /** Gives one handler call access to the store. It records writes, so that they can be rolled back. */
 export class HandlerScope {
-  #store: Store | null;
+  #store: Store | PagedState | null;
   readonly #undo: [key: string, previous: string | undefined][] = [];
+  /** Undoes the writes to a paged state, whose previous values may be on disk and need not fit in memory. */
+  #restore: (() => void) | null = null;
 
-  constructor(store: Store) {
+  constructor(store: Store | PagedState) {
     this.#store = store;
   }
 
   /** @throws TypeError after the handler has returned, because a later write would change only one replica. */
-  get store(): Store {
+  get store(): Store | PagedState {
     if (this.#store === null) throw new TypeError('the state was used after its handler had returned');
     return this.#store;
   }
 
   /** Returns true if the key existed. */
   write(key: string, value: string | undefined): boolean {
-    const previous = this.store.put(key, value);
+    const { store } = this;
+    if (store instanceof PagedState) return this.#saved(store).put(key, value);
+    const previous = store.put(key, value);
     /* mark: records-undo */ this.#undo.push([key, previous]);
     return previous !== undefined;
   }
 
+  /** Deletes the keys `from`, inclusive, to `to`, exclusive. */
+  clear(from: string, to: string): void {
+    const { store } = this;
+    if (store instanceof PagedState) {
+      this.#saved(store).clear(from, to);
+      return;
+    }
+    for (const [key] of store.entries(from, false)) {
+      if (key >= to) return;
+      this.write(key, undefined);
+    }
+  }
+
   rollBack(): void {
+    this.#restore?.();
     for (const [key, previous] of this.#undo.reverse()) this.store.put(key, previous);
+  }
+
+  #saved(state: PagedState): PagedState {
+    this.#restore ??= state.savepoint();
+    return state;
   }
 
   close(): void {
@@ -123,7 +147,7 @@ export class MapReader implements ReadonlyMachineMap<unknown> {
     return this.#prefix + /* mark: encoded-key */ encodeText(key);
   }
 
-  protected *scan({ prefix = '', from, reverse = false }: KeyRange = {}): Iterable<[string, string]> {
+  private *scan({ prefix = '', from, reverse = false }: KeyRange = {}): Iterable<[string, string]> {
     const low = this.storeKey(prefix);
     const high = low + AFTER_ALL;
     const edge = reverse ? high : low;
@@ -146,8 +170,7 @@ export class MapReader implements ReadonlyMachineMap<unknown> {
 /** Reads and writes one map. */
 export class MapWriter extends MapReader implements MachineMap<unknown> {
   set(key: string, value: unknown): void {
-    // The key is copied, because a concatenated or sliced string would keep its sources in memory.
-    this.scope.write(stringOf(binaryToBytes(this.storeKey(key))), stringOf(valueCodec.encode(value)));
+    this.scope.write(this.#keptKey(key), stringOf(valueCodec.encode(value)));
   }
 
   update(key: string, change: (value: unknown) => unknown): unknown {
@@ -157,11 +180,17 @@ export class MapWriter extends MapReader implements MachineMap<unknown> {
   }
 
   delete(key: string): boolean {
-    return this.scope.write(this.storeKey(key), undefined);
+    return this.scope.write(this.#keptKey(key), undefined);
   }
 
   clear(): void {
-    for (const [key] of this.scan()) this.scope.write(key, undefined);
+    const prefix = this.storeKey('');
+    this.scope.clear(prefix, prefix + AFTER_ALL);
+  }
+
+  /** The key is copied, because a concatenated or sliced string would keep its sources in memory. */
+  #keptKey(key: string): string {
+    return stringOf(binaryToBytes(this.storeKey(key)));
   }
 }
 

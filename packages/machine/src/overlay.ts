@@ -1,0 +1,238 @@
+import type { CheckpointView } from '@smalti/core';
+import { OrderedTree, textOrder } from '@smalti/keyspace/tree';
+import { binaryToBytes, stringOf } from './binary-string.ts';
+
+/** The memory of a change besides its bytes: its record, two string headers and its slots in the trees. */
+const CHANGE_OVERHEAD_BYTES = 160;
+/** A cleared range counts as this much memory. Ranges are searched one by one, so this also keeps them few. */
+const RANGE_BYTES = 64 * 1024;
+
+/** The last write of a key. */
+export interface Change {
+  /** Undefined if the key was deleted. */
+  readonly value: string | undefined;
+  /** The number of the view's items before the key. */
+  readonly rank: number;
+  readonly isInView: boolean;
+  /** The overlay's `serial` after this write. */
+  readonly serial: number;
+}
+
+/** The keys `from`, inclusive, to `to`, exclusive, whose items in the view are all deleted, and the ranks of those items. */
+interface ClearedRange {
+  readonly from: string;
+  readonly to: string;
+  readonly fromRank: number;
+  readonly toRank: number;
+}
+
+/** Consecutive items of a state, from its item `at` on: unchanged items of the view, or one changed item. */
+export type Piece = { readonly at: number; readonly length: number } & (
+  | { readonly rank: number }
+  | { readonly key: string; readonly value: string }
+);
+
+/**
+ * A view and the changes made to it since, with keys and values as binary strings. A clone takes O(1).
+ *
+ * Each change records its place in the view when it is written. So counting, capturing and moving to a newer view read nothing from disk.
+ */
+export class Overlay {
+  /** Null stands for an empty view. The overlay does not release it. */
+  readonly view: CheckpointView | null;
+  /** The number of writes so far. It continues in clones. */
+  serial = 0;
+  /** An estimate of the memory of the changes. */
+  bytes = 0;
+  /** A deletion is recorded only if it hides an item of the view. */
+  #changes = new OrderedTree<string, Change>(textOrder);
+  /** The changed keys that make the state one item longer than the view without its cleared ranges, and those that make it one shorter. */
+  #added = new OrderedTree<string, true>(textOrder);
+  #removed = new OrderedTree<string, true>(textOrder);
+  /** Sorted and disjoint. Changes within a range were made after it was cleared. */
+  #cleared: readonly ClearedRange[] = [];
+
+  constructor(view: CheckpointView | null) {
+    this.view = view;
+  }
+
+  get length(): number {
+    const viewLength = this.view?.length ?? 0;
+    return viewLength - this.#clearedBefore(viewLength) + this.#added.size - this.#removed.size;
+  }
+
+  clone(): Overlay {
+    const copy = new Overlay(this.view);
+    copy.serial = this.serial;
+    copy.bytes = this.bytes;
+    copy.#changes = this.#changes.clone();
+    copy.#added = this.#added.clone();
+    copy.#removed = this.#removed.clone();
+    copy.#cleared = this.#cleared;
+    return copy;
+  }
+
+  get(key: string): string | undefined {
+    const change = this.#changes.get(key);
+    if (change !== undefined) return change.value;
+    const value = this.#isCleared(key) ? undefined : this.view?.seek(binaryToBytes(key)).value;
+    return value === undefined ? undefined : stringOf(value);
+  }
+
+  /** Stores the value, or deletes the key if the value is undefined. Returns true if the key existed. */
+  put(key: string, value: string | undefined): boolean {
+    const place = this.#changes.get(key) ?? this.place(key);
+    const existed = this.#has(key, place);
+    this.#record(key, { value, rank: place.rank, isInView: place.isInView, serial: ++this.serial });
+    return existed;
+  }
+
+  /** Deletes the keys `from`, inclusive, to `to`, exclusive. The cost does not grow with the view's items between them. */
+  clear(from: string, to: string): void {
+    if (from >= to) return;
+    const range = { from, to, fromRank: this.place(from).rank, toRank: this.place(to).rank };
+    this.serial += 1;
+    for (const [key] of this.#changes.entries(from)) {
+      if (key >= to) break;
+      this.#forget(key);
+    }
+    this.#addRange(range);
+  }
+
+  /** Returns the number of keys that sort before `key`. */
+  rankOf(key: string, viewRank = this.place(key).rank): number {
+    return viewRank - this.#clearedBefore(viewRank) + this.#added.rankOf(key) - this.#removed.rankOf(key);
+  }
+
+  /** Looks a key up in the view. */
+  place(key: string): Pick<Change, 'rank' | 'isInView'> {
+    const { rank = 0, value } = this.view?.seek(binaryToBytes(key)) ?? {};
+    return { rank, isInView: value !== undefined };
+  }
+
+  /** Returns the nearest change from `key` on, in the given direction. @param isPast true to exclude `key` itself. */
+  nextChange(key: string, isPast: boolean, reverse: boolean): readonly [string, Change] | undefined {
+    for (const entry of this.#changes.entries(key, reverse)) if (!isPast || entry[0] !== key) return entry;
+    return undefined;
+  }
+
+  /** Returns the nearest rank of the view from `rank` on, in the given direction, that is in no cleared range. */
+  skipCleared(rank: number, reverse: boolean): number {
+    let next = rank;
+    for (const { fromRank, toRank } of reverse ? this.#cleared.toReversed() : this.#cleared)
+      if (fromRank <= next && next < toRank) next = reverse ? fromRank - 1 : toRank;
+    return next;
+  }
+
+  /** Describes all items in order. */
+  pieces(): Piece[] {
+    const pieces: Piece[] = [];
+    let [at, rank] = [0, 0];
+    const keep = (end: number): void => {
+      if (end <= rank) return;
+      pieces.push({ at, length: end - rank, rank });
+      at += end - rank;
+      rank = end;
+    };
+    const advance = (end: number): void => {
+      for (const { fromRank, toRank } of this.#cleared) {
+        if (fromRank >= end || toRank <= rank) continue;
+        keep(fromRank);
+        rank = toRank;
+      }
+      keep(end);
+    };
+    for (const [key, change] of this.#changes.entries()) {
+      advance(change.rank);
+      if (change.isInView) rank = Math.max(rank, change.rank + 1);
+      if (change.value !== undefined) pieces.push({ at: at++, length: 1, key, value: change.value });
+    }
+    advance(this.view?.length ?? 0);
+    return pieces;
+  }
+
+  /**
+   * Returns the same state as an overlay of `view`, which has the items of `stored`. That must be this overlay at an earlier time, on the
+   * same view.
+   */
+  movedTo(view: CheckpointView, stored: Overlay): Overlay {
+    const moved = new Overlay(view);
+    const { serial } = this;
+    moved.serial = serial;
+    if (serial === stored.serial) return moved;
+    for (const { from, to, fromRank, toRank } of this.#cleared) {
+      if (stored.#cleared.some((range) => range.from <= from && to <= range.to)) continue;
+      moved.#addRange({
+        from,
+        to,
+        fromRank: stored.rankOf(from, fromRank),
+        toRank: stored.rankOf(to, toRank),
+      });
+    }
+    const keep = (key: string, change: Change): void =>
+      moved.#record(key, {
+        ...change,
+        rank: stored.rankOf(key, change.rank),
+        isInView: stored.#has(key, change),
+      });
+    for (const [key, change] of this.#changes.entries())
+      if (change.serial > /* mark: keeps-later-changes */ stored.serial || moved.#isCleared(key))
+        keep(key, change);
+    // These keys were deleted without a record, because the old view did not have them.
+    for (const [key, change] of stored.#changes.entries())
+      if (this.#changes.get(key) === undefined) keep(key, { ...change, value: undefined, serial });
+    return moved;
+  }
+
+  #has(key: string, { isInView }: Pick<Change, 'isInView'>): boolean {
+    const change = this.#changes.get(key);
+    return change === undefined ? isInView && !this.#isCleared(key) : change.value !== undefined;
+  }
+
+  #record(key: string, change: Change): void {
+    const hidesItem = change.isInView && !this.#isCleared(key);
+    const isDeleted = change.value === undefined;
+    if (isDeleted && !hidesItem) {
+      this.#forget(key);
+      return;
+    }
+    this.bytes += memoryOf(key, change) - memoryOf(key, this.#changes.set(key, change));
+    if (!hidesItem) this.#added.set(key, true);
+    else if (isDeleted) this.#removed.set(key, true);
+    else if (this.#removed.size > 0) this.#removed.delete(key);
+  }
+
+  #forget(key: string): void {
+    this.bytes -= memoryOf(key, this.#changes.delete(key));
+    this.#added.delete(key);
+    this.#removed.delete(key);
+  }
+
+  /** Merges the range with those that it overlaps. */
+  #addRange(range: ClearedRange): void {
+    if (range.fromRank === range.toRank) return;
+    const before = this.#cleared.filter(({ to }) => to <= range.from);
+    const after = this.#cleared.filter(({ from }) => from >= range.to);
+    const overlapping = this.#cleared.slice(before.length, this.#cleared.length - after.length);
+    const [first = range, last = range] = [overlapping[0], overlapping.at(-1)];
+    const { from, fromRank } = first.from < range.from ? first : range;
+    const { to, toRank } = last.to > range.to ? last : range;
+    this.#cleared = [...before, { from, to, fromRank, toRank }, ...after];
+    this.bytes += RANGE_BYTES * (1 - overlapping.length);
+  }
+
+  #isCleared(key: string): boolean {
+    return this.#cleared.some(({ from, to }) => from <= key && key < to);
+  }
+
+  /** Returns the number of the view's items before `rank` that are in a cleared range. */
+  #clearedBefore(rank: number): number {
+    let count = 0;
+    for (const { fromRank, toRank } of this.#cleared) count += Math.max(0, Math.min(toRank, rank) - fromRank);
+    return count;
+  }
+}
+
+function memoryOf(key: string, change: Change | undefined): number {
+  return change === undefined ? 0 : key.length + (change.value?.length ?? 0) + CHANGE_OVERHEAD_BYTES;
+}

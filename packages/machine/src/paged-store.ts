@@ -1,0 +1,82 @@
+import type { CheckpointView, Snapshot, SnapshotItem } from '@smalti/core';
+import { binaryToBytes, stringOf } from './binary-string.ts';
+import { PagedState } from './paged-state.ts';
+
+/**
+ * A sorted map of bytes for a hand-written state machine with paging. It reads its checkpoint on demand, and holds only the changes since
+ * then in memory. Without paging, all its items count as changes.
+ *
+ * @example
+ * ```ts
+ * import type { CheckpointView, Snapshot } from '@smalti/core';
+ * import { PagedStore } from '@smalti/machine';
+ *
+ * const store = new PagedStore();
+ * // Add these members to a state machine whose commands and queries use the store.
+ * export const snapshots = {
+ *   createSnapshot: () => store.capture(),
+ *   emptySnapshot: () => PagedStore.snapshotOf(null),
+ *   openSnapshot: (view: CheckpointView) => PagedStore.snapshotOf(view),
+ *   installSnapshot: (snapshot: Snapshot) => store.install(snapshot),
+ *   get overlayBytes() {
+ *     return store.overlayBytes;
+ *   },
+ * };
+ * ```
+ */
+export class PagedStore {
+  readonly #state = new PagedState();
+
+  /** Returns a snapshot for {@link install}. It has the view's items and takes over the view, or is empty if `view` is null. */
+  static snapshotOf(view: CheckpointView | null): Snapshot {
+    return new PagedState(view);
+  }
+
+  /** The number of items. */
+  get size(): number {
+    return this.#state.length;
+  }
+
+  /** An estimate of the memory of the changes that no checkpoint has yet, in bytes. */
+  get overlayBytes(): number {
+    return this.#state.bytes;
+  }
+
+  get(key: Uint8Array): Uint8Array | undefined {
+    const value = this.#state.get(stringOf(key));
+    return value === undefined ? undefined : binaryToBytes(value);
+  }
+
+  /** Stores a copy of the value. The first write of a key since the last checkpoint looks the key up on disk. */
+  set(key: Uint8Array, value: Uint8Array): void {
+    this.#state.put(stringOf(key), stringOf(value));
+  }
+
+  /** Returns true if the key existed. */
+  delete(key: Uint8Array): boolean {
+    return this.#state.put(stringOf(key), undefined);
+  }
+
+  /** Deletes the keys `from`, inclusive, to `to`, exclusive, without reading them. */
+  clear(from: Uint8Array, to: Uint8Array): void {
+    this.#state.clear(stringOf(from), stringOf(to));
+  }
+
+  /** Iterates in the order of the keys' bytes, starting at `from`, which need not exist. Writes during the iteration are allowed. */
+  *entries(from: Uint8Array, reverse = false): IterableIterator<SnapshotItem> {
+    for (const [key, value] of this.#state.entries(stringOf(from), reverse))
+      yield { key: binaryToBytes(key), value: binaryToBytes(value) };
+  }
+
+  /** Returns a snapshot in O(1). When the runtime calls its `stored`, this store drops the changes up to that snapshot from memory. */
+  capture(): Snapshot & Required<Pick<Snapshot, 'spans' | 'stored'>> {
+    return this.#state.capture();
+  }
+
+  /** Replaces the items with those of a snapshot from {@link snapshotOf}. The caller still releases the snapshot. */
+  install(snapshot: Snapshot): void {
+    if (!(snapshot instanceof PagedState))
+      throw new TypeError('the snapshot must come from PagedStore.snapshotOf');
+    this.#state.install(snapshot);
+  }
+}
