@@ -1,9 +1,10 @@
-export type { CheckpointOptions, CheckpointOwner } from './api/checkpoint-options.ts';
+export type { CheckpointOptions, CheckpointOwner, PagingOptions } from './api/checkpoint-options.ts';
 export type {
   CheckpointNews,
   CheckpointStatus,
   Checkpoints,
   DivergedStateSaver,
+  PagingStatus,
   RootReport,
   TakenCheckpoint,
 } from './api/checkpoints.ts';

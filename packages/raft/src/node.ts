@@ -19,6 +19,7 @@ import {
   type CheckpointOwner,
   checkCheckpoints,
   checkpointsOf,
+  pagingOf,
 } from './api/checkpoint-options.ts';
 import { leaseOf, limitsOf, listenMsOf, timingOf } from './api/defaults.ts';
 import type { Group, GroupNames, JoinOptions, NodeOptions, SmaltiNode } from './api/group.ts';
@@ -171,13 +172,13 @@ class Node implements SmaltiNode {
     const timing = timingOf(join.timing);
     const leaseMs = leaseOf(join.reads, timing);
     const limits = limitsOf(join.limits, transport.maxMessageBytes);
-    const checkpoints =
-      join.checkpoints === undefined
-        ? null
-        : checkpointsOf(
-            { ...join.checkpoints, store: checkedSnapshotStore(join.checkpoints.store, platform) },
-            store,
-          );
+    const given = join.checkpoints && {
+      ...join.checkpoints,
+      store: checkedSnapshotStore(join.checkpoints.store, platform),
+    };
+    const paging = pagingOf(given, machine, platform.hasher);
+    const checkpoints = given === undefined ? null : checkpointsOf(given, store, paging);
+    machine.views = paging?.views ?? null;
     if (checkpoints?.cutsLog === false) platform.logger.warn(LOG_STAYS);
     refuseOtherMachine(join, slot, this.#marks.recipes);
     const isNew = !store.groups.includes(slot);
@@ -199,6 +200,7 @@ class Node implements SmaltiNode {
       await this.#marked;
       if (this.#fault !== null) throw this.#fault;
     } catch (error) {
+      paging?.views.close();
       await settled((done) => log.close(done)).catch(() => {});
       throw error;
     }
@@ -292,7 +294,16 @@ class Node implements SmaltiNode {
     const note = (text: string): void => platform.logger.warn(text);
     const { genesisFrames } = this.#marks;
     const self = this.#options.store.identity.node;
-    const parts = { ...platform, self, store: checkpoints.store, log, machine, genesisFrames, note };
+    const parts = {
+      ...platform,
+      self,
+      store: checkpoints.store,
+      log,
+      machine,
+      genesisFrames,
+      note,
+      views: checkpoints.paging?.views,
+    };
     return settled<Restored>((done) => restore(parts, done));
   }
 

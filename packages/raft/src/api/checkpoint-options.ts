@@ -1,10 +1,15 @@
 import {
+  type AnyCheckedMachine,
   type AnyStateMachine,
   type CheckpointFormat,
+  CheckpointViews,
+  type CheckpointViewsDeps,
   checkDescriptor,
   checkFormat,
+  checkOptionsObject,
   DEFAULT_CHECKPOINT_FORMAT,
   type GroupId,
+  type Hasher,
   type Incarnation,
   isSnapshotStateMachine,
   type LogStore,
@@ -76,10 +81,34 @@ export interface CheckpointOptions {
   readonly saver?: DivergedStateSaver | null;
   /** The format and chunking parameters. The leader's setting applies. Default `DEFAULT_CHECKPOINT_FORMAT`. */
   readonly format?: CheckpointFormat;
+  /**
+   * Makes the state machine read the newest checkpoint on demand, and hold only its changes in memory. It requires a machine with
+   * `openSnapshot`, and a durable store with `getNow`. It can be switched at any restart, and members may differ. By default the whole
+   * state is in memory.
+   */
+  readonly paging?: PagingOptions;
+}
+
+/** The memory limits of paging. */
+export interface PagingOptions {
+  /** The limit of the cache of chunks, in bytes. Default 64 MiB. */
+  readonly cacheBytes?: number;
+  /**
+   * The bytes of changes in memory above which the node requests a checkpoint. At twice this size, applying waits for one. At least
+   * 4 KiB. Default 16 MiB.
+   */
+  readonly overlayBytes?: number;
+}
+
+/** The validated limits of paging, and the views of a group. */
+export interface Paging extends Required<PagingOptions> {
+  readonly views: CheckpointViews;
 }
 
 /** Validated checkpoint options, with defaults filled in. */
-export interface CheckedCheckpoints extends Required<CheckpointOptions> {
+export interface CheckedCheckpoints extends Required<Omit<CheckpointOptions, 'paging'>> {
+  /** Null if the whole state is in memory. */
+  readonly paging: Paging | null;
   /** Whether the log may be compacted. False if the log is durable but the checkpoints might not survive a restart. */
   readonly cutsLog: boolean;
   /** Which thresholds were left at their defaults. These grow with the size of the state. */
@@ -103,13 +132,50 @@ export function checkCheckpoints(machine: AnyStateMachine, { store }: Checkpoint
 }
 
 /**
+ * Returns null without the option `paging`.
+ * @throws SmaltiError `BAD_OPTION`, or `PLUGIN_MISMATCH` naming what the state machine or the store lacks.
+ */
+export function pagingOf(
+  given: CheckpointOptions | undefined,
+  machine: AnyCheckedMachine,
+  hasher: Hasher,
+): Paging | null {
+  const { name } = machine.descriptor;
+  const mismatch = (text: string) =>
+    new PluginMismatch('PLUGIN_MISMATCH', text, { details: { option: 'paging' } });
+  if (given?.paging === undefined) {
+    if (!machine.needsPaging) return null;
+    throw mismatch(
+      `${name} keeps its state across restarts, so a replay would apply its commands twice: set the option paging`,
+    );
+  }
+  const { store, paging } = given;
+  checkOptionsObject('paging', paging, { cacheBytes: true, overlayBytes: true });
+  const cacheBytes = whole('paging.cacheBytes', paging.cacheBytes ?? 64 * MIB, 0);
+  const overlayBytes = whole('paging.overlayBytes', paging.overlayBytes ?? 16 * MIB, 4096);
+  const lacks = (what: string) => mismatch(`the option paging needs ${what}: remove the option`);
+  if (machine.openSnapshot === undefined)
+    throw lacks(`a state machine with openSnapshot, which ${name} lacks`);
+  const { getNow, durable, descriptor } = store;
+  if (getNow === undefined) throw lacks(`a checkpoint store with getNow, which ${descriptor.name} lacks`);
+  if (durable !== true) throw lacks(`a durable checkpoint store, which ${descriptor.name} is not`);
+  const views = new CheckpointViews({ store: store as CheckpointViewsDeps['store'], hasher, cacheBytes });
+  return { cacheBytes, overlayBytes, views };
+}
+
+/**
  * @param log the node's log store, whose entries the checkpoints replace.
  * @throws SmaltiError `BAD_OPTION`, naming the option, its value and the rule.
  */
-export function checkpointsOf(given: CheckpointOptions, log: Pick<LogStore, 'durable'>): CheckedCheckpoints {
+export function checkpointsOf(
+  given: CheckpointOptions,
+  log: Pick<LogStore, 'durable'>,
+  paging: Paging | null = null,
+): CheckedCheckpoints {
   const { store } = given;
   const checked: CheckedCheckpoints = {
     store,
+    paging,
     cutsLog: !log.durable || (store.durable ?? store.manifests().length > 0),
     everyBytes: whole('everyBytes', given.everyBytes ?? 64 * MIB, 4096),
     everyEntries: whole('everyEntries', given.everyEntries ?? 1_000_000, 1),

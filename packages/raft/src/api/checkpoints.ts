@@ -68,6 +68,22 @@ export interface CheckpointStatus {
   readonly diverged: string | null;
   /** The alarm about a state that diverged, which outlasts the repair. Absent if there is none. */
   readonly divergenceAlarm?: string;
+  /** Absent without paging. */
+  readonly paging?: PagingStatus;
+}
+
+/** The memory and the reads of a paged state. */
+export interface PagingStatus {
+  /** The memory that cached chunks use, and its limit. */
+  readonly cacheBytes: number;
+  readonly maxCacheBytes: number;
+  /** The memory of the changes that no checkpoint on this disk has yet, and the size above which the node requests one. */
+  readonly overlayBytes: number;
+  readonly maxOverlayBytes: number;
+  /** The number of chunks that were not in the cache, and were read from the store, since the group started. */
+  readonly coldReads: number;
+  /** True while applying waits for a checkpoint, because the overlay is too large. */
+  readonly waiting: boolean;
 }
 
 /** The root hash that a member computed. */

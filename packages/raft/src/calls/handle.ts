@@ -1,4 +1,5 @@
 import {
+  type AnyCheckedMachine,
   type Codec,
   type Cursor,
   copyOf,
@@ -37,7 +38,8 @@ const NO_QUERY = Symbol('no query');
 
 /** A handle's interface to its group. */
 export interface HandlePort<Command, Query, Result> {
-  readonly machine: StateMachine<Command, Query, Result> & { readonly isChanging?: boolean };
+  readonly machine: StateMachine<Command, Query, Result> &
+    Partial<Pick<AnyCheckedMachine, 'isChanging' | 'checkReads'>>;
   readonly commands: Commands;
   readonly reads: Reads;
   readonly admission: Admission;
@@ -210,7 +212,12 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
   #queryMachine(query: Query): Answer<Result> {
     const port = this.#port;
     const answer = query === NO_QUERY ? (null as Result) : port.machine.query(query);
-    return { result: answerFor(port.machine, answer), at: port.applied(), ageMs: port.ageMs() };
+    try {
+      return { result: answerFor(port.machine, answer), at: port.applied(), ageMs: port.ageMs() };
+    } finally {
+      // The result codec can read a view too.
+      if (query !== NO_QUERY) port.machine.checkReads?.();
+    }
   }
 
   /** Returns true if the local state is fresh enough. @throws SmaltiError `BAD_OPTION`. */

@@ -1,4 +1,5 @@
 import {
+  type CheckpointFormat,
   type CheckpointHeader,
   type CheckpointParts,
   type Cursor,
@@ -10,17 +11,22 @@ import {
   itemSource,
   type Marker,
   type SessionTable,
+  type Snapshot,
   type SnapshotStateMachine,
   StateSection,
 } from '@smalti/core';
 import type { GenesisEntry } from '../founding/bootstrap.ts';
 
-/** An immutable snapshot of this replica's state, right after a checkpoint marker entry was applied. */
+/** An immutable snapshot of this replica's state, right after an entry was applied. */
 export interface Captured {
-  /** The position of the checkpoint marker entry. */
+  /** The position of that entry. It is a checkpoint marker entry, unless the checkpoint is private. */
   readonly at: Cursor;
   /** The input from which the checkpoint is split into chunks. */
   readonly checkpoint: CheckpointParts;
+  /** True if the checkpoint only frees the memory of a paged state machine. It has no other sections, no manifest and no vote. */
+  readonly isPrivate?: boolean;
+  /** The state machine's snapshot. */
+  readonly machine?: Pick<Snapshot, 'length' | 'stored' | 'isPaged'>;
   /** Releases the snapshot. Its owner calls this once. */
   release(): void;
 }
@@ -47,17 +53,7 @@ export interface StateComponents {
 export function captureState(parts: StateComponents, marker: Marker, entry: Entry): Captured {
   const { machine, version, genesisEntry, hasher } = parts;
   const at = { index: entry.index, term: entry.term };
-  const inForce = parts.log.configurations.findLast(({ index }) => index <= at.index);
-  invariant(inForce !== undefined, `a configuration is in force at ${at.index}`);
-  const header: CheckpointHeader = {
-    format: marker.format,
-    cluster: genesisEntry.genesis.cluster,
-    group: genesisEntry.genesis.group,
-    anchor: at,
-    time: entry.stamp,
-    machine: { signature: machine.signature, version },
-    configuration: inForce.frame,
-  };
+  const header = headerOf(parts, marker.format, at, entry.stamp);
   const snapshot = machine.createSnapshot(version);
   const sessions = parts.sessions.capture();
   const sections = new Map<string, ItemSource>([
@@ -68,9 +64,48 @@ export function captureState(parts: StateComponents, marker: Marker, entry: Entr
   return {
     at,
     checkpoint: { header, sections, hasher },
+    machine: snapshot,
     release: () => {
       sessions.release();
       snapshot.release();
     },
+  };
+}
+
+/** Takes a snapshot of the state machine alone, for a private checkpoint. @throws any error from the state machine. */
+export function captureMachine(
+  parts: StateComponents,
+  format: CheckpointFormat,
+  at: Cursor,
+  time: number,
+): Captured {
+  const header = headerOf(parts, format, at, time);
+  const snapshot = parts.machine.createSnapshot(parts.version);
+  return {
+    at,
+    checkpoint: { header, sections: new Map([[StateSection.machine, snapshot]]), hasher: parts.hasher },
+    isPrivate: true,
+    machine: snapshot,
+    release: () => snapshot.release(),
+  };
+}
+
+function headerOf(
+  parts: StateComponents,
+  format: CheckpointFormat,
+  at: Cursor,
+  time: number,
+): CheckpointHeader {
+  const { machine, version, genesisEntry } = parts;
+  const inForce = parts.log.configurations.findLast(({ index }) => index <= at.index);
+  invariant(inForce !== undefined, `a configuration is in force at ${at.index}`);
+  return {
+    format,
+    cluster: genesisEntry.genesis.cluster,
+    group: genesisEntry.genesis.group,
+    anchor: at,
+    time,
+    machine: { signature: machine.signature, version },
+    configuration: inForce.frame,
   };
 }

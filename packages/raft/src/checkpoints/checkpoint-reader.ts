@@ -119,19 +119,7 @@ export class CheckpointReader {
   }
 
   *#get(names: readonly PartName[]): Steps<readonly (Uint8Array | null)[]> {
-    const found: (Uint8Array | null)[] = [];
-    yield* call<void>((done) => {
-      let left = names.length;
-      let failed: SmaltiError | null = null;
-      for (const [i, name] of names.entries()) {
-        this.#deps.store.get(name, (error, bytes) => {
-          found[i] = bytes;
-          failed ??= error;
-          left -= 1;
-          if (left === 0) done(failed);
-        });
-      }
-    });
+    const found = yield* getParts(this.#deps.store, names);
     this.#turnAt = this.#deps.clock.now();
     return found;
   }
@@ -149,4 +137,25 @@ export class CheckpointReader {
     const text = `${this.title} is invalid: ${what}`;
     return new SmaltiError('STORAGE_CORRUPT', text, { details: { part: this.#anchor.root } });
   }
+}
+
+/** Reads one or more chunks at once. A missing or damaged one gives null. @throws the store's errors. */
+export function* getParts(
+  store: Pick<SnapshotStore, 'get'>,
+  names: readonly PartName[],
+): Steps<readonly (Uint8Array | null)[]> {
+  const found: (Uint8Array | null)[] = [];
+  yield* call<void>((done) => {
+    let left = names.length;
+    let failed: SmaltiError | null = null;
+    for (const [i, name] of names.entries()) {
+      store.get(name, (error, bytes) => {
+        found[i] = bytes;
+        failed ??= error;
+        left -= 1;
+        if (left === 0) done(failed);
+      });
+    }
+  });
+  return found;
 }

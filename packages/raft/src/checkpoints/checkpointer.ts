@@ -14,8 +14,9 @@ import {
   type MemberKey,
   memberId,
   memberIncarnation,
+  ORIGIN,
   payloadOf,
-  type SmaltiError,
+  SmaltiError,
   sameCursor,
   type Timer,
 } from '@smalti/core';
@@ -32,7 +33,9 @@ import type { Captured } from './capture.ts';
 import { CheckpointWaiters } from './checkpoint-waiters.ts';
 import { type CheckpointStart, CheckpointsInLog, type OpenMarker } from './checkpoints-in-log.ts';
 import { Cutting } from './cutting.ts';
+import type { Installer } from './installer.ts';
 import { KeptCheckpoints } from './kept-checkpoints.ts';
+import { Pager, type PagerDeps } from './pager.ts';
 import { Pruner } from './pruner.ts';
 import { Quarantine } from './quarantine.ts';
 import type { Reports } from './reports.ts';
@@ -63,6 +66,9 @@ export interface CheckpointerDeps {
   /** Quarantines the state, so that this node neither answers calls nor leads. Null ends the quarantine. */
   quarantine(why: Distrust | null): void;
   emit(news: CheckpointNews): void;
+  /** Required if `options.paging` is set. */
+  readonly paged?: Pick<PagerDeps, 'machine' | 'applier' | 'capture' | 'setFull'> &
+    Pick<Installer, 'repairLocally'>;
 }
 
 const NO_AGREEMENT = {
@@ -73,6 +79,8 @@ const NO_AGREEMENT = {
 
 /** Manages a group's checkpoints on one node. It records entries as they are applied, and acts at the end of the event loop turn. */
 export class Checkpointer {
+  /** Null without paging. */
+  readonly pager: Pager | null;
   readonly #deps: CheckpointerDeps;
   readonly #agreement: Agreement;
   readonly #cutting: Cutting;
@@ -106,9 +114,16 @@ export class Checkpointer {
       (index) => skipsInLog.skipsAcross(index),
       () => store.manifests().at(-1)?.bytes ?? 0,
     );
+    const { paging } = options;
+    const { paged } = deps;
+    this.pager =
+      paging == null || paged === undefined
+        ? null
+        : new Pager({ ...paged, context, paging, store }, () => this.#cutting);
     this.#cutting = new Cutting({
       context,
       store,
+      pager: this.pager,
       bytesPerSecond,
       fullEveryMs,
       isAgreed: (at, root) => this.#checkpointsInLog.agreedAt(at) === root,
@@ -138,6 +153,8 @@ export class Checkpointer {
         this.#pruner.soon();
       },
       (manifest) => this.#unsaved.has(manifest),
+      // The state depends only on a checkpoint that was computed from it. The replay writes the chunks of an earlier one again.
+      ({ root }, part) => root === this.#computed?.root && this.pager?.lost(part),
     );
     this.#pruner = new Pruner(options.keepBytes, {
       context,
@@ -151,6 +168,8 @@ export class Checkpointer {
       driver,
       skipsInLog,
       unsaved: this.#unsaved,
+      repairLocally: (done) =>
+        !this.#kept.isBusy && !this.#pruner.isBusy && paged?.repairLocally(done) === true,
       enter: (why) => {
         deps.quarantine(why);
         if (why === null) deps.emit({ stage: 'repaired' });
@@ -170,6 +189,7 @@ export class Checkpointer {
 
   #marker(entry: Entry): void {
     const at = { index: entry.index, term: entry.term };
+    this.pager?.passedMarker();
     let marker: Marker | null = null;
     let captured: Captured;
     try {
@@ -187,6 +207,10 @@ export class Checkpointer {
     // process may have built it from a wrong state that has since been repaired.
     const root = this.#kept.agreedAt(at);
     if (root !== null) this.#own = { at, root };
+    if (root !== null && this.pager !== null && this.#quarantine.why === null) {
+      this.pager.replayed(captured, root);
+      if (captured.machine?.isPaged !== true) this.#cutting.oweFullPass();
+    }
     if (root !== null || this.#quarantine.why !== null || this.#closed) captured.release();
     else this.#cutting.take(captured);
   }
@@ -250,10 +274,14 @@ export class Checkpointer {
     this.#deps.context.note('warn', text);
   }
 
-  /** Restarts the bookkeeping after a checkpoint has replaced the state. */
-  installed(start: CheckpointStart): void {
+  /** Restarts the bookkeeping after a checkpoint, or the initial state (null), has replaced the state. */
+  installed(start: CheckpointStart | null): void {
     this.#checkpointsInLog = new CheckpointsInLog(start);
-    this.#own = start.anchor;
+    this.#own = start?.anchor ?? null;
+    this.#computed = null;
+    this.pager?.reset();
+    // Damage seldom stops at one chunk.
+    if (start !== null && this.#quarantine.isUnreadable) this.pager?.checkAll(start.anchor.root);
     this.#cutting.reset();
     this.#kept.changed();
     this.#pruner.restart();
@@ -272,9 +300,10 @@ export class Checkpointer {
 
   /**
    * Releases the state snapshots held for checkpoints, because memory is short. A later checkpoint, or one fetched from a peer, makes up
-   * for them.
+   * for them. With paging nothing is released, because only a finished checkpoint frees memory.
    */
   spare(): void {
+    if (this.pager !== null) return;
     this.#cutting.spare('there is not enough memory to hold the snapshot until it is written');
   }
 
@@ -283,6 +312,11 @@ export class Checkpointer {
     const { open } = this.#checkpointsInLog;
     // A voter's checkpoint report stays valid after the voter disconnects.
     if (open === null || !isVoter(open.configuration, member)) this.#deps.reports.forget(member);
+  }
+
+  /** True while the state is in quarantine. */
+  get isQuarantined(): boolean {
+    return this.#quarantine.why !== null;
   }
 
   // Public API
@@ -324,6 +358,7 @@ export class Checkpointer {
       pruned: this.#pruner.through,
       diverged: this.#quarantine.why?.message ?? null,
       ...(divergenceAlarm === null ? {} : { divergenceAlarm }),
+      ...(this.pager === null ? {} : { paging: this.pager.status() }),
     };
   }
 
@@ -332,6 +367,10 @@ export class Checkpointer {
     if (this.#closed) return;
     const { context, reports } = this.#deps;
     const now = context.platform.clock.now();
+    const pagerMs = this.pager?.poll(now) ?? Number.POSITIVE_INFINITY;
+    // The pager may have resumed applying, which can end the group.
+    if (this.#closed) return;
+    this.#noticeDamage(now);
     this.#compare();
     // Start chunking first, so that this node's report includes the new checkpoint's progress.
     this.#cutting.startNext();
@@ -341,13 +380,12 @@ export class Checkpointer {
       reports.keep(context.self, report);
       inMs = Math.min(inMs, this.#agreement.poll(now));
     }
-    inMs = Math.min(
-      inMs,
-      this.#unsaved.poll(now),
-      this.#kept.poll(now),
-      this.#pruner.poll(now),
-      this.#quarantine.poll(now, this.#checkpointsInLog.agreed),
-    );
+    inMs = Math.min(inMs, pagerMs, this.#unsaved.poll(now));
+    // The repair of an unreadable state may need any checkpoint and any entry that this node has.
+    const { isUnreadable } = this.#quarantine;
+    if (!isUnreadable) inMs = Math.min(inMs, this.#kept.poll(now), this.#pruner.poll(now));
+    const agreed = isUnreadable ? this.#newestAgreed() : this.#checkpointsInLog.agreed;
+    inMs = Math.min(inMs, this.#quarantine.poll(now, agreed));
     this.#arm(now + inMs);
   }
 
@@ -357,6 +395,7 @@ export class Checkpointer {
     this.#closed = true;
     this.#timer?.cancel();
     this.#cutting.close();
+    this.pager?.reset();
     this.#kept.close();
     this.#unsaved.close();
     this.#waiters.failAll(why);
@@ -374,6 +413,32 @@ export class Checkpointer {
       this.#timer = null;
       this.#deps.context.wake();
     });
+  }
+
+  /** Quarantines a paged state once one of its chunks could not be read. */
+  #noticeDamage(now: number): void {
+    const damage = this.pager?.damage ?? null;
+    if (damage === null || this.#quarantine.isUnreadable) return;
+    this.#cutting.reset();
+    this.pager?.reset();
+    const text = `the paged state is damaged: ${damage.message}`;
+    const error = new SmaltiError('STORAGE_CORRUPT', text, { details: { part: damage.part }, cause: damage });
+    this.#quarantine.unreadable(
+      this.#kept.newest?.at ?? ORIGIN,
+      error,
+      this.#deps.context.applied().index,
+      now,
+    );
+    if (this.#quarantine.why !== null) this.#waiters.failAll(this.#quarantine.why);
+  }
+
+  /** A node that applies nothing must follow the log, because its peers delete the last checkpoint that it has applied. */
+  #newestAgreed(): Anchor | null {
+    const known = [this.#deps.skipsInLog.newestAgreed, this.#checkpointsInLog.agreed, this.#kept.newest];
+    return known.reduce(
+      (newest, each) => ((each?.at.index ?? 0) > (newest?.at.index ?? 0) ? each : newest),
+      null,
+    );
   }
 
   /** Detects divergence by comparing this node's root hash with the agreed root hash of the same checkpoint. */
@@ -396,7 +461,10 @@ export class Checkpointer {
     const { open, markerIndex } = this.#checkpointsInLog;
     const own = this.#own;
     const cut = open !== null && own !== null && isAnchor(own, open.at);
-    const { wanted } = this.#waiters;
+    const wanted = Math.max(
+      this.#waiters.wanted,
+      this.pager?.wantsMarker === true ? markerIndex + 1 : 0,
+    ) as Index;
     const { progress } = this.#cutting;
     const isCutting = open !== null && progress !== null && sameCursor(progress.at, open.at);
     // A quarantined node applies the checkpoint marker entry again after its repair, and may then succeed.

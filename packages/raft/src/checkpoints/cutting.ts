@@ -14,12 +14,18 @@ import {
 import { call, run, type Steps, Stint, yieldToForeground } from '@smalti/core/steps';
 import type { GroupContext } from '../group/context.ts';
 import type { Captured } from './capture.ts';
+import type { Pager } from './pager.ts';
 import { PartBatches } from './part-batches.ts';
 
 /** The dependencies and callbacks of {@link Cutting}. */
 export interface CuttingDeps {
-  readonly context: Pick<GroupContext, 'platform' | 'note' | 'fail'>;
+  readonly context: Pick<GroupContext, 'platform' | 'note' | 'fail'> & Partial<Pick<GroupContext, 'wake'>>;
   readonly store: SnapshotStore;
+  /** Present with paging. */
+  readonly pager?: Pick<
+    Pager,
+    'damage' | 'isWaiting' | 'stored' | 'failed' | 'lost' | 'checkAll' | 'differs'
+  > | null;
   /** A cap on the bytes of state that are read per second. */
   readonly bytesPerSecond: number;
   /** The first checkpoint in each period of this length, in group time, reads the whole state. */
@@ -65,6 +71,7 @@ interface Job {
   /** The pauses in progress: one for the rate cap, and one for a full disk. */
   readonly timers: Set<Timer>;
   hasWarned: boolean;
+  waitsForSpace: boolean;
 }
 
 interface Base {
@@ -78,6 +85,8 @@ interface Base {
 /** The result of one pass over a state. */
 interface Pass extends CutCheckpoint {
   readonly base: CheckpointBase;
+  /** The group time of the view whose chunks were reused, or null. */
+  readonly viewTime: number | null;
 }
 
 /**
@@ -93,6 +102,9 @@ export class Cutting {
   #base: Base | null = null;
   /** False once reading the whole state has given a different result than an incremental pass. */
   #trustsSpans = true;
+  /** How often a paged state machine has taken over a view that was not made from its own data, and how often before the last full pass. */
+  #owedFullPasses = 0;
+  #paidFullPasses = 0;
   #closed = false;
 
   constructor(deps: CuttingDeps) {
@@ -100,7 +112,22 @@ export class Cutting {
   }
 
   get progress(): CuttingProgress | null {
-    return this.#job === null ? null : { at: this.#job.captured.at, bytes: this.#job.bytes };
+    const job = this.#job;
+    return job === null || job.captured.isPrivate === true ? null : { at: job.captured.at, bytes: job.bytes };
+  }
+
+  get isIdle(): boolean {
+    return this.#job === null && this.#waiting === null;
+  }
+
+  /** True while the current checkpoint waits for free disk space. */
+  get waitsForSpace(): boolean {
+    return this.#job?.waitsForSpace === true;
+  }
+
+  /** Makes the next checkpoint read the whole state. */
+  oweFullPass(): void {
+    this.#owedFullPasses += 1;
   }
 
   /** The log position of the queued state snapshot, or null. */
@@ -123,6 +150,7 @@ export class Cutting {
       renewed: since,
       timers: new Set<Timer>(),
       hasWarned: false,
+      waitsForSpace: false,
     };
     this.#waiting = { captured, since, ...rest };
   }
@@ -164,6 +192,7 @@ export class Cutting {
       this.#end(next);
       if (error !== null) this.#failed(next, error as SmaltiError);
       this.startNext();
+      this.#wakePager();
     });
   }
 
@@ -184,24 +213,57 @@ export class Cutting {
 
   #failed({ captured }: Job, error: SmaltiError): void {
     if (error.code === 'STORAGE_CLOSED' || error.code === 'STORAGE_FAILED') return;
-    this.#deps.gaveUp(captured.at, error.message);
+    if (captured.isPrivate === true) this.#deps.pager?.failed(error.message);
+    else this.#deps.gaveUp(captured.at, error.message);
+  }
+
+  #wakePager(): void {
+    if (this.#deps.pager != null) this.#deps.context.wake?.();
+  }
+
+  /** Hands the finished checkpoint to a paged state machine, while the job's lease still protects the chunks. */
+  #stored({ captured }: Job, pass: Pass, period: number): void {
+    const { pager } = this.#deps;
+    if (pager == null) return;
+    if (captured.isPrivate === true) {
+      // A view's time says when the whole state was last read, which a private checkpoint does not do.
+      pager.stored(captured, {
+        name: pass.name,
+        root: { ...pass.root, time: pass.viewTime ?? pass.root.time },
+      });
+      return;
+    }
+    pager.stored(captured, pass);
+    if (captured.machine?.isPaged === true && this.#isViewDue(pass, period)) pager.checkAll(pass.name);
+  }
+
+  /** Returns true if the pass has reused a view whose items have not been read in this period. */
+  #isViewDue({ viewTime }: Pass, period: number): boolean {
+    return (
+      viewTime !== null &&
+      (this.#owedFullPasses > this.#paidFullPasses ||
+        Math.floor(viewTime / this.#deps.fullEveryMs) !== period)
+    );
   }
 
   *#work(job: Job): Steps<void> {
-    const { store, context, fullEveryMs } = this.#deps;
+    const { store, context, fullEveryMs, pager } = this.#deps;
     const { at, checkpoint } = job.captured;
     // All replicas derive the interval's ordinal from the time of the checkpoint marker entry. So they all read their whole state for
     // the same checkpoint, and vote on the results.
     const period = Math.floor(checkpoint.header.time / fullEveryMs);
     for (let again = false; !job.over; again = true) {
       const pass = yield* this.#cut(job, period);
-      if (pass === null) return;
+      // A snapshot may have caught a failed read, and returned wrong items.
+      if (pass === null || pager?.damage != null) return;
+      if (job.captured.isPrivate === true) return this.#stored(job, pass, period);
       const { name: root, bytes } = pass;
       const format = checkpoint.header.format.version;
       const manifest = { anchor: at, root, format, bytes, agreed: false };
       // An agreed checkpoint stays. So does one with another root from an earlier process, whose state may be the right one.
       const stored = store.manifests().find(({ anchor }) => sameCursor(anchor, at));
       if (stored !== undefined && (stored.agreed || stored.root !== root)) {
+        this.#stored(job, pass, period);
         this.#deps.cut(manifest);
         return;
       }
@@ -214,29 +276,44 @@ export class Cutting {
         const isIncremental = this.#trustsSpans && pass.base.sections.size > 0;
         this.#base = isIncremental ? { at, cutter: pass.base, period } : null;
         context.platform.meter.observe('checkpoint.cut_ms', context.platform.clock.now() - job.since);
+        this.#stored(job, pass, period);
         this.#deps.cut(manifest);
         return;
       } catch (error) {
         // A chunk is missing: a reused chunk was lost or garbage-collected, or the lease expired while this process was suspended. A
-        // full pass stores every chunk again.
+        // full pass stores every chunk again, except those of a view, which are not in memory.
         this.#base = null;
-        if (again || (error as SmaltiError).code !== 'STORAGE_RANGE') throw error;
+        const { code, details } = error as SmaltiError;
+        if (again && code === 'STORAGE_RANGE' && !job.over) pager?.lost(details.part);
+        if (again || code !== 'STORAGE_RANGE') throw error;
       }
     }
   }
 
   /** Stores the chunks of the job's state. Returns null if the job was cancelled. Throws if the state machine's items are invalid. */
   *#cut(job: Job, period: number): Steps<Pass | null> {
-    const { context, store } = this.#deps;
+    const { context, store, pager } = this.#deps;
+    const { isPrivate, machine } = job.captured;
     const now = context.platform.clock.now();
     job.lease?.release();
-    job.lease = store.lease(null, now + LEASE_MS);
+    // A lease that expired in a suspended process would cost a paged node the only copy of its changes.
+    job.lease = store.lease(null, pager == null ? now + LEASE_MS : Number.MAX_SAFE_INTEGER);
     job.renewed = now;
+    if (isPrivate === true) return yield* this.#pass(job, null);
     const base = this.#base;
-    if (base === null) return yield* this.#pass(job, null);
-    const incremental = yield* this.#pass(job, base.cutter);
-    if (incremental === null || base.period === period) return incremental;
-    const full = yield* this.#pass(job, null);
+    const isBaseDue = base !== null && base.period !== period;
+    // Reading all items of a view would only return the chunks that are there.
+    if (machine?.isPaged === true && pager != null)
+      return yield* this.#pass(job, isBaseDue ? null : (base?.cutter ?? null));
+    const incremental = yield* this.#pass(job, base?.cutter ?? null);
+    if (incremental === null || !(isBaseDue || this.#isViewDue(incremental, period))) return incremental;
+    const owedFullPasses = this.#owedFullPasses;
+    const full = yield* this.#pass(job, null, true);
+    if (full !== null) this.#paidFullPasses = owedFullPasses;
+    if (full !== null && full.name !== incremental.name && pager != null) {
+      pager.differs(job.captured.at.index, full.name);
+      return null;
+    }
     if (full !== null && full.name !== incremental.name) {
       this.#trustsSpans = false;
       context.note(
@@ -248,11 +325,13 @@ export class Cutting {
     return full;
   }
 
-  *#pass(job: Job, base: CheckpointBase | null): Steps<Pass | null> {
-    const { context, store, bytesPerSecond } = this.#deps;
+  *#pass(job: Job, base: CheckpointBase | null, ignoresViews = false): Steps<Pass | null> {
+    const { context, store, bytesPerSecond, pager } = this.#deps;
     const { clock, scheduler } = context.platform;
     const batches = new PartBatches((parts) => this.#retryWhileFull(job, (done) => store.put(parts, done)));
-    const cutter = cutting(() => new CheckpointCutter({ ...job.captured.checkpoint, memory: batches, base }));
+    const cutter = cutting(
+      () => new CheckpointCutter({ ...job.captured.checkpoint, memory: batches, base, ignoresViews }),
+    );
     const timeSlice = new Stint(clock, scheduler, { ms: TURN_MS, most: TURN_BYTES });
     const [began, bytesBefore] = [clock.now(), job.bytes];
     while (cutter.result === null) {
@@ -263,12 +342,14 @@ export class Cutting {
       yield* yieldToForeground(clock, scheduler, timeSlice.elapsedMs);
       if (!job.over && batches.bytes >= BATCH_BYTES) yield* batches.write();
       const cappedMs = began + (cutter.done / bytesPerSecond) * 1000 - clock.now();
-      if (!job.over && cappedMs >= 1) yield* this.#pause(job, cappedMs);
+      if (!job.over && cappedMs >= 1 && pager?.isWaiting !== true) yield* this.#pause(job, cappedMs);
       if (job.over) return null;
       this.#renew(job);
     }
     yield* batches.finish();
-    return job.over ? null : { ...cutter.result, base: cutter.base as CheckpointBase };
+    return job.over
+      ? null
+      : { ...cutter.result, base: cutter.base as CheckpointBase, viewTime: cutter.viewTime };
   }
 
   /** Retries a write while the disk is full, until it succeeds or the job is cancelled. */
@@ -276,6 +357,7 @@ export class Cutting {
     while (!job.over) {
       try {
         yield* call<void>((done) => submit((error) => done(error, undefined)));
+        job.waitsForSpace = false;
         this.#renew(job);
         return;
       } catch (error) {
@@ -290,6 +372,8 @@ export class Cutting {
             `the disk is full: the checkpoint at ${job.captured.at.index} is waiting for free space`,
           );
         job.hasWarned = true;
+        job.waitsForSpace = true;
+        this.#wakePager();
         yield* this.#pause(job, FULL_MS);
         this.#renew(job);
       }
@@ -308,7 +392,7 @@ export class Cutting {
 
   #renew(job: Job): void {
     const now = this.#deps.context.platform.clock.now();
-    if (job.over || now - job.renewed < RENEW_MS) return;
+    if (job.over || this.#deps.pager != null || now - job.renewed < RENEW_MS) return;
     job.renewed = now;
     job.lease?.renew(now + LEASE_MS);
   }

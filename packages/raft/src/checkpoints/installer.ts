@@ -1,26 +1,26 @@
-import { type Anchor, type Clock, type Manifest, SmaltiError, type SnapshotStore } from '@smalti/core';
+import { type Anchor, type Manifest, SmaltiError, type SnapshotStore, showCursor } from '@smalti/core';
 import { call, run, type Steps } from '@smalti/core/steps';
 import type { GenesisEntry } from '../founding/bootstrap.ts';
 import type { Driver } from '../group/driver.ts';
 import type { Applier } from '../machine/applier.ts';
 import { CheckpointReader } from './checkpoint-reader.ts';
 import { EarlyLoad } from './early-load.ts';
-import { type LoadDeps, type Loaded, loadSteps } from './load.ts';
+import { discard, type InitialState, type Loaded, loadSteps } from './load.ts';
+import { type LocalRepairDeps, loadOwnState } from './local-repair.ts';
 
 /** How long chunks stay leased for an install that makes no progress, in milliseconds. */
 const LEASE_MS = 60_000;
 
 /** The dependencies of the installer. */
-export interface InstallerDeps extends Omit<LoadDeps, 'store'> {
-  readonly store: SnapshotStore;
-  readonly clock: Pick<Clock, 'now'>;
+export interface InstallerDeps extends LocalRepairDeps {
   readonly genesisEntry: GenesisEntry;
-  readonly driver: Pick<Driver, 'syncSession' | 'mayInstall' | 'install'>;
+  readonly driver: LocalRepairDeps['driver'] & Pick<Driver, 'syncSession' | 'mayInstall' | 'install'>;
   readonly applier: Pick<Applier, 'paused' | 'pause' | 'resume' | 'install'>;
   /** Returns why this node's own state may not be replaced by the checkpoint yet, or null. */
   refusal(anchor: Anchor): string | null;
   /** Called when the checkpoint has replaced the state, before any later entry is applied. */
-  installed(loaded: Loaded): void;
+  installed(loaded: Loaded | InitialState): void;
+  note(text: string): void;
   /** Called when the snapshot store has failed fatally. */
   fault(error: SmaltiError): void;
 }
@@ -28,7 +28,8 @@ export interface InstallerDeps extends Omit<LoadDeps, 'store'> {
 /**
  * Replaces the state with a checkpoint. A crash between any two steps is safe:
  *
- * 1. Read and verify the whole checkpoint, mostly while it is being fetched. Nothing has changed yet.
+ * 1. Read and verify the whole checkpoint, mostly while it is being fetched. Nothing has changed yet. With paging, the state
+ *    machine only opens a view, and the store checks in the next step that all chunks are present.
  * 2. Mark it as agreed in the store. From here on, a restart loads it and finishes the install.
  * 3. Reset the log to the checkpoint's position, in one durable write.
  * 4. Replace the state machine, the client sessions and the applied index in memory.
@@ -46,7 +47,7 @@ export class Installer {
 
   /** Starts loading a checkpoint while a session fetches its chunks. */
   expect(anchor: Anchor): EarlyLoad | null {
-    if (this.#closed || this.#busy) return null;
+    if (this.#closed || this.#busy || this.#deps.views !== undefined) return null;
     this.#early?.stop();
     this.#early = new EarlyLoad(anchor, this.#deps);
     return this.#early;
@@ -86,12 +87,61 @@ export class Installer {
     return null;
   }
 
+  /**
+   * Replaces a paged state that cannot be read with an earlier one from this node's disk, and leaves the log as it is. Returns false if an
+   * install is in progress. Otherwise `done` is called once, with true if this node has no such state.
+   */
+  repairLocally(done: (isImpossible: boolean) => void): boolean {
+    if (this.#busy || this.#closed) return false;
+    this.#busy = true;
+    run(
+      loadOwnState(this.#deps, () => this.#closed),
+      (error, state) => {
+        this.#busy = false;
+        if (error?.code === 'STORAGE_FAILED') this.#deps.fault(error as SmaltiError);
+        else if (error !== null && !this.#closed)
+          this.#deps.note(`cannot repair the state from this node's disk: ${error.message}`);
+        if (state != null) {
+          this.#deps.applier.pause();
+          this.#replace(state);
+        }
+        done(error === null && state == null);
+      },
+    );
+    return true;
+  }
+
   close(): void {
     this.#closed = true;
     this.#early?.stop();
   }
 
   *#steps(epoch: number, anchor: Anchor, onRead: () => void): Steps<void> {
+    const { store, applier, views } = this.#deps;
+    const wasPaused = applier.paused;
+    let loaded: Loaded | null = null;
+    // A state machine decides in `openSnapshot` what it must change, so its state has to stay as it is from then on.
+    let isPaused = views !== undefined;
+    if (isPaused) applier.pause();
+    try {
+      loaded = yield* this.#load(epoch, anchor, onRead);
+      const manifest = manifestOf(loaded);
+      this.#check(epoch, loaded);
+      yield* call<void>((done) => store.commit(manifest, done));
+      this.#check(epoch, loaded);
+      // No entry may be applied to the old state once the log is reset.
+      isPaused = true;
+      applier.pause();
+      yield* this.#resetLog(epoch, loaded);
+    } catch (error) {
+      if (isPaused && !wasPaused) applier.resume();
+      if (loaded !== null) discard(loaded);
+      throw error;
+    }
+    this.#replace(loaded);
+  }
+
+  *#load(epoch: number, anchor: Anchor, onRead: () => void): Steps<Loaded> {
     const deps = this.#deps;
     const get: SnapshotStore['get'] = (name, done) => {
       onRead();
@@ -100,46 +150,32 @@ export class Installer {
     const reader = new CheckpointReader({ ...deps, store: { get } }, anchor, () => this.#isOver(epoch));
     const early = this.#early?.anchor.root === anchor.root ? yield* this.#early.take(onRead) : null;
     this.#early = null;
-    const loaded = early ?? (yield* loadSteps(reader, anchor, deps.machine));
-    let isTaken = false;
-    try {
-      this.#check(epoch, loaded, reader.title);
-      yield* call<void>((done) => deps.store.commit(manifestOf(loaded), done));
-      this.#check(epoch, loaded, reader.title);
-      yield* this.#begin(epoch, loaded);
-      isTaken = true;
-    } finally {
-      if (!isTaken) loaded.machine.release();
-    }
-    deps.applier.install(loaded);
-    deps.installed(loaded);
-    deps.applier.resume();
+    return early ?? (yield* loadSteps(reader, anchor, deps.machine, deps));
   }
 
-  /** Resets the log with applying paused, so that no entry is applied to the wrong state. */
-  *#begin(epoch: number, { anchor, configuration, root }: Loaded): Steps<void> {
-    const { applier, driver } = this.#deps;
-    const wasPaused = applier.paused;
-    applier.pause();
-    try {
-      yield* call<void>((done) => {
-        const why = driver.install(epoch, anchor, configuration, root.time, (error) =>
-          done(error, undefined),
-        );
-        if (why !== null) done(new SmaltiError('SYNC_REFUSED', why), undefined);
-      });
-    } catch (error) {
-      if (!wasPaused) applier.resume();
-      throw error;
-    }
+  *#resetLog(epoch: number, { anchor, configuration, root }: Loaded): Steps<void> {
+    yield* call<void>((done) => {
+      const why = this.#deps.driver.install(epoch, anchor, configuration, root.time, (error) =>
+        done(error, undefined),
+      );
+      if (why !== null) done(new SmaltiError('SYNC_REFUSED', why), undefined);
+    });
   }
 
-  #check(epoch: number, { anchor, genesisEntry: { genesis } }: Loaded, title: string): void {
+  /** If the install meets a damaged chunk, applying stays paused until the next repair. */
+  #replace(state: Loaded | InitialState): void {
+    const { applier } = this.#deps;
+    if (!applier.install(state)) return;
+    this.#deps.installed(state);
+    applier.resume();
+  }
+
+  #check(epoch: number, { anchor, genesisEntry: { genesis } }: Loaded): void {
     const { cluster } = this.#deps.genesisEntry.genesis;
     const isOurs = genesis.cluster === cluster;
     const why = isOurs
       ? this.#refusalOfShell(epoch, anchor)
-      : `${title} belongs to cluster ${genesis.cluster}`;
+      : `the checkpoint at ${showCursor(anchor.at)} belongs to cluster ${genesis.cluster}`;
     if (why !== null) throw new SmaltiError('SYNC_REFUSED', why);
   }
 

@@ -24,6 +24,8 @@ export class KeptCheckpoints {
   readonly #newest: (anchor: Anchor) => void;
   /** Returns true if a checkpoint must not be deleted yet. */
   readonly #isHeld: (manifest: Manifest) => boolean;
+  /** Called when a checkpoint cannot be marked as agreed, because the store lacks one of its chunks. */
+  readonly #incomplete: (manifest: Manifest, part: unknown) => void;
   /** This node's newest checkpoint, if its chunks are stored but another checkpoint occupies its position. */
   #displaced: { readonly manifest: Manifest; readonly lease: SnapshotLease } | null = null;
   #announced: Cursor | null = null;
@@ -39,11 +41,18 @@ export class KeptCheckpoints {
     context: Pick<GroupContext, 'note' | 'fail' | 'wake'>,
     newest: (anchor: Anchor) => void,
     isHeld: (manifest: Manifest) => boolean,
+    incomplete: (manifest: Manifest, part: unknown) => void = () => {},
   ) {
+    this.#incomplete = incomplete;
     this.#store = store;
     this.#context = context;
     this.#newest = newest;
     this.#isHeld = isHeld;
+  }
+
+  /** True while a manifest is being changed. */
+  get isBusy(): boolean {
+    return this.#busy;
   }
 
   get manifests(): readonly Manifest[] {
@@ -116,7 +125,7 @@ export class KeptCheckpoints {
       ),
     );
     const old = [...this.#useless, ...outdated(this.manifests)].find((each) => !this.#isHeld(each));
-    if (mark !== null) this.#run(now, (done) => this.#store.commit({ ...mark, agreed: true }, done));
+    if (mark !== null) this.#run(now, (done) => this.#markAgreed(mark, done));
     else if (old !== undefined) this.#run(now, (done) => this.#store.drop(old.anchor, done));
     return Number.POSITIVE_INFINITY;
   }
@@ -124,6 +133,13 @@ export class KeptCheckpoints {
   close(): void {
     this.#closed = true;
     this.#dropDisplaced();
+  }
+
+  #markAgreed(manifest: Manifest, done: (error: SmaltiError | null) => void): void {
+    this.#store.commit({ ...manifest, agreed: true }, (error) => {
+      if (error?.code === 'STORAGE_RANGE') this.#incomplete(manifest, error.details.part);
+      done(error);
+    });
   }
 
   #dropDisplaced(): void {

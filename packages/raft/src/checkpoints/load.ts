@@ -1,9 +1,14 @@
 import {
   type Anchor,
   type CheckpointRoot,
+  type CheckpointView,
+  type CheckpointViews,
+  type Cursor,
   type Entry,
+  invariant,
   machineError,
-  type SessionTable,
+  ORIGIN,
+  SessionTable,
   SessionTableReader,
   SmaltiError,
   type Snapshot,
@@ -18,8 +23,23 @@ import type { CheckpointReader, CheckpointReaderDeps } from './checkpoint-reader
 
 const SECTIONS: readonly string[] = Object.values(StateSection);
 
-/** A checkpoint that was read from the store and fully verified. */
-export interface Loaded {
+/** A state that is ready to be installed. Its owner must install it, or pass it to {@link discard}. */
+interface LoadedState {
+  readonly sessions: SessionTable;
+  /** The state machine's snapshot. */
+  readonly machine: Snapshot;
+  /** Present with paging. `isOpened` is false if the machine has declined the view, and the items were appended to its snapshot. */
+  readonly paged?: { readonly view: CheckpointView; readonly isOpened: boolean };
+}
+
+/** The state before the first entry. With paging it is installed like a checkpoint, because the machine may hold an earlier process's data. */
+export interface InitialState extends LoadedState {
+  readonly anchor: { readonly at: Cursor };
+  readonly root: null;
+}
+
+/** A checkpoint that was read from the store and verified. With paging, the state machine's chunks are verified when they are read. */
+export interface Loaded extends LoadedState {
   readonly anchor: Anchor;
   readonly root: CheckpointRoot;
   /** The total size of the checkpoint's chunks. A chunk counts once for each reference to it. */
@@ -27,18 +47,21 @@ export interface Loaded {
   readonly genesisEntry: GenesisEntry;
   /** The entry that holds the active configuration at the checkpoint's index. */
   readonly configuration: Entry;
-  readonly sessions: SessionTable;
-  /** The state machine's snapshot. The caller must install it, and then release it. */
-  readonly machine: Snapshot;
 }
 
 /** The dependencies for loading a checkpoint. */
 export interface LoadDeps extends CheckpointReaderDeps {
   readonly machine: Pick<
     SnapshotStateMachine<never, never, unknown>,
-    'signature' | 'version' | 'oldestVersion' | 'emptySnapshot'
+    'signature' | 'version' | 'oldestVersion' | 'emptySnapshot' | 'openSnapshot'
   >;
+  /** Present with paging. */
+  readonly views?: CheckpointViews | undefined;
+  /** Returns true if the current state is in quarantine. */
+  readonly isRepair?: () => boolean;
 }
+
+type PagedLoad = Pick<LoadDeps, 'views' | 'isRepair'>;
 
 /**
  * Reads a checkpoint into an installable snapshot, a session table and the group's metadata. The result is exactly the agreed content, and
@@ -55,16 +78,26 @@ export function* loadSteps(
   reader: CheckpointReader,
   anchor: Anchor,
   machine: LoadDeps['machine'],
+  { views, isRepair }: PagedLoad = {},
 ): Steps<Loaded> {
   let snapshot: Snapshot | null = null;
+  let view: CheckpointView | null = null;
   try {
     const root = yield* reader.root();
     checkReadable(root, machine, reader);
     const genesisEntry = yield* reader.genesisEntry(root);
     const configuration = reader.configuration(root, genesisEntry);
-    // Read the sections in the order in which they are fetched, because loading may overlap with fetching.
-    snapshot = emptySnapshot(root, machine, reader);
-    yield* reader.items(root, StateSection.machine, appendTo(snapshot, reader));
+    const { version } = root.machine;
+    if (views !== undefined) {
+      view = views.open({ name: anchor.root, root }, isRepair?.());
+      snapshot = openSnapshot(view, version, machine, views, reader.title);
+    }
+    const isOpened = snapshot !== null;
+    if (snapshot === null) {
+      // Read the sections in the order in which they are fetched, because loading may overlap with fetching.
+      snapshot = emptySnapshot(version, machine, reader.title);
+      yield* reader.items(root, StateSection.machine, appendTo(snapshot, reader));
+    }
     const sessions = new SessionTableReader();
     yield* reader.items(root, StateSection.sessions, (items) => sessions.add(items));
     const bytes = root.sections.reduce((sum, section) => sum + section.bytes, reader.rootBytes);
@@ -76,11 +109,43 @@ export function* loadSteps(
       configuration,
       sessions: sessions.finish(),
       machine: snapshot,
+      ...(view === null ? {} : { paged: { view, isOpened } }),
     };
   } catch (error) {
     snapshot?.release();
+    view?.release();
     throw reader.toCallerError(error);
   }
+}
+
+/** Opens the empty view. It requires paging. @throws SmaltiError `MACHINE_FAILED`. */
+export function initialState({
+  machine,
+  views,
+  isRepair,
+}: Pick<LoadDeps, 'machine'> & PagedLoad): InitialState {
+  invariant(views !== undefined, 'only a paged state machine has its initial state installed');
+  const [title, version] = ['the initial state', versionsOf(machine).oldest];
+  const view = views.open(null, isRepair?.());
+  const opened = openSnapshot(view, version, machine, views, title);
+  return {
+    anchor: { at: ORIGIN },
+    root: null,
+    sessions: new SessionTable(),
+    machine: opened ?? emptySnapshot(version, machine, title),
+    paged: { view, isOpened: opened !== null },
+  };
+}
+
+/** Releases a state that will not be installed. */
+export function discard({ machine, paged }: LoadedState): void {
+  machine.release();
+  paged?.view.release();
+}
+
+/** Returns true for the error of a load that has met a missing or damaged chunk. */
+export function isDamage(error: unknown): error is SmaltiError {
+  return error instanceof SmaltiError && error.code === 'STORAGE_CORRUPT' && 'part' in error.details;
 }
 
 /** Reads the genesis entry from a checkpoint. Throws like {@link loadSteps}. */
@@ -116,11 +181,28 @@ function checkReadable(
   throw new SmaltiError('STORAGE_VERSION', text);
 }
 
-function emptySnapshot(
-  { machine: { version } }: CheckpointRoot,
+/** @throws DamagedPart if a read has failed, even if the state machine has caught the error. */
+function openSnapshot(
+  view: CheckpointView,
+  version: number,
   machine: LoadDeps['machine'],
-  { title }: CheckpointReader,
-): Snapshot {
+  views: CheckpointViews,
+  title: string,
+): Snapshot | null {
+  const { damage } = views;
+  let snapshot: Snapshot | null = null;
+  try {
+    snapshot = machine.openSnapshot?.(view, version) ?? null;
+  } catch (error) {
+    if (views.damage === damage)
+      throw machineError(`cannot load ${title}: openSnapshot of the state machine`, error);
+  }
+  if (views.damage === damage) return snapshot;
+  snapshot?.release();
+  throw views.damage;
+}
+
+function emptySnapshot(version: number, machine: LoadDeps['machine'], title: string): Snapshot {
   try {
     return machine.emptySnapshot(version);
   } catch (error) {

@@ -39,6 +39,11 @@ export class Pruner {
     return Math.max(this.#through, this.#deps.log.base.index) as Index;
   }
 
+  /** True while the store is compacting the log. */
+  get isBusy(): boolean {
+    return this.#busy;
+  }
+
   passed(index: Index, bytes: number): void {
     this.#lengths.add(index, bytes);
   }

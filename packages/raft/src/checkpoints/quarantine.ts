@@ -1,5 +1,6 @@
 import { type Anchor, type Cursor, type Index, type PartName, SmaltiError, showCursor } from '@smalti/core';
 import { type Distrust, distrusted } from '../api/errors.ts';
+import { votersOf } from '../engine/quorum.ts';
 import type { GroupContext } from '../group/context.ts';
 import type { Driver } from '../group/driver.ts';
 import type { SkipsInLog } from '../machine/skips-in-log.ts';
@@ -7,17 +8,24 @@ import type { UnsavedStates } from './unsaved-states.ts';
 
 /** The dependencies of the quarantine. */
 export interface QuarantineDeps {
-  readonly context: Pick<GroupContext, 'consensus' | 'note' | 'fail'>;
+  readonly context: Pick<GroupContext, 'consensus' | 'note' | 'fail'> &
+    Partial<Pick<GroupContext, 'self' | 'applied' | 'wake'>>;
   readonly driver: Pick<Driver, 'repair'>;
   /** Finds agreed checkpoints in log entries that cannot be applied yet. */
   readonly skipsInLog: Pick<SkipsInLog, 'newestAgreed'>;
   readonly unsaved: Pick<UnsavedStates, 'isEmpty' | 'isFailing'>;
+  /** Starts a repair from this node's own disk, and returns true; or returns false if it cannot start yet. Present with paging. */
+  readonly repairLocally?: (done: (isImpossible: boolean) => void) => boolean;
   /** Stops reads, commands and leadership on this node, while replication and voting continue. Null resumes them. */
   enter(why: Distrust | null): void;
 }
 
 /** The interval at which a repair is requested again, in milliseconds. */
 const REPAIR_MS = 5_000;
+/** The delay before a local repair that could not start is tried again, in milliseconds. */
+const BUSY_MS = 100;
+/** The pause before a local repair doubles up to this many milliseconds while the repairs gain no entry. */
+const MAX_LOCAL_PAUSE_MS = 60_000;
 
 /**
  * Handles a state that differs from the majority's: the node stops answering calls from that state, waits until that state is
@@ -41,6 +49,16 @@ export class Quarantine {
   #next = 0;
   #awaitsSave = false;
   #refused = '';
+  /** The unreadable paged state, and the stage of its repair. Only the peers are asked if the state was in quarantine before. */
+  #unreadable: { readonly why: Distrust & { damage: SmaltiError }; stage: 'due' | 'local' | 'peers' } | null =
+    null;
+  /** No local repair starts before this time, so that a chunk that fails again and again cannot keep the node busy. */
+  #localAt = 0;
+  #localPauseMs = REPAIR_MS;
+  /** The highest index that was applied when a read failed, or -1. */
+  #failedAt = -1;
+  /** After a paged state was repaired, calls are refused until this index is applied again, so that reads do not go back in time. */
+  #servesFrom: Index | null = null;
 
   constructor(span: number, deps: QuarantineDeps) {
     this.#span = span;
@@ -83,6 +101,50 @@ export class Quarantine {
     this.#enter({ at: anchor.at, damage });
   }
 
+  /** Called when a view has failed to read a chunk, with `applied` as the last applied index. Further calls before the repair do nothing. */
+  unreadable(at: Cursor, damage: SmaltiError, applied: Index, now: number): void {
+    if (this.#unreadable !== null) return;
+    const hasAdvanced = applied > this.#failedAt;
+    this.#failedAt = Math.max(this.#failedAt, applied);
+    this.#localPauseMs = hasAdvanced ? REPAIR_MS : Math.min(2 * this.#localPauseMs, MAX_LOCAL_PAUSE_MS);
+    if (!hasAdvanced) this.#localAt = now + this.#localPauseMs;
+    this.#unreadable = { why: { at, damage }, stage: this.#why === null ? 'due' : 'peers' };
+    this.#servesFrom = Math.max(this.#servesFrom ?? 0, applied) as Index;
+    if (this.#why === null) this.#enter({ at, damage });
+  }
+
+  /** True from {@link unreadable} until the state is replaced. */
+  get isUnreadable(): boolean {
+    return this.#unreadable !== null;
+  }
+
+  /** Returns the milliseconds to wait, or null if the peers must be asked. */
+  #repairLocally(now: number): number | null {
+    const unreadable = this.#unreadable;
+    if (unreadable === null || unreadable.stage === 'peers') return null;
+    if (unreadable.stage === 'local') return Number.POSITIVE_INFINITY;
+    if (now < this.#localAt) return this.#localAt - now;
+    unreadable.stage = 'local';
+    const hasBegun = this.#deps.repairLocally?.((isImpossible) => {
+      unreadable.stage = isImpossible ? 'peers' : 'due';
+      this.#next = 0;
+      if (isImpossible) this.#adviseIfAlone(unreadable.why);
+      this.#deps.context.wake?.();
+    });
+    if (hasBegun !== true) unreadable.stage = 'due';
+    else this.#localAt = now + this.#localPauseMs;
+    return hasBegun === true ? Number.POSITIVE_INFINITY : BUSY_MS;
+  }
+
+  #adviseIfAlone({ at, damage }: { readonly at: Cursor; readonly damage: SmaltiError }): void {
+    const { consensus, self } = this.#deps.context;
+    if (this.#why === null || votersOf(consensus.configuration).some((key) => key !== self)) return;
+    const text =
+      `${damage.message}. No checkpoint on this node can replace it, and the group has no other voter. Restart the node, in case ` +
+      'the read error has passed. If it has not, restore a backup with `smalti restore`';
+    this.#enter({ at, damage: new SmaltiError(damage.code, text, { details: damage.details }) });
+  }
+
   /** A failed save does not delay the stop: the checkpoint stays in the store, and the next start saves it. */
   #stopIfDue(): boolean {
     const { unsaved, context } = this.#deps;
@@ -102,13 +164,25 @@ export class Quarantine {
     if (this.#why === null) return;
     this.#why = null;
     this.#lacking = null;
-    if (this.#since !== null) this.#since = 0;
+    // A repair of damage is not one of a divergence.
+    if (this.#since !== null && this.#unreadable === null) this.#since = 0;
+    this.#unreadable = null;
+    if (this.#servesFrom === null) this.#deps.enter(null);
+  }
+
+  #serveIfReplayed(): void {
+    const applied = this.#deps.context.applied?.().index ?? 0;
+    if (this.#servesFrom === null || /* mark: serves-from */ applied < this.#servesFrom) return;
+    this.#servesFrom = null;
     this.#deps.enter(null);
   }
 
   /** @returns the milliseconds until the next check is needed, unless an event comes first. */
   poll(now: number, agreed: Anchor | null): number {
     if (this.#stopIfDue()) return Number.POSITIVE_INFINITY;
+    if (this.#why === null) this.#serveIfReplayed();
+    const waitMs = this.#repairLocally(now);
+    if (waitMs !== null) return waitMs;
     if (this.#why === null || (agreed ?? this.#lacking) === null) return Number.POSITIVE_INFINITY;
     const { isEmpty: isSaved } = this.#deps.unsaved;
     if (isSaved && this.#awaitsSave) this.#next = 0;

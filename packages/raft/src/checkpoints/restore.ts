@@ -18,7 +18,7 @@ import { call, run, type Steps } from '@smalti/core/steps';
 import { configurationOf } from '../engine/log.ts';
 import { type GenesisEntry, openGenesisEntry } from '../founding/bootstrap.ts';
 import { CheckpointReader } from './checkpoint-reader.ts';
-import { genesisEntrySteps, type LoadDeps, type Loaded, loadSteps } from './load.ts';
+import { discard, genesisEntrySteps, isDamage, type LoadDeps, type Loaded, loadSteps } from './load.ts';
 
 /** The state from which a replica starts. */
 export type Restored =
@@ -96,7 +96,7 @@ function* restoreSteps(deps: RestoreDeps): Steps<Restored> {
       const loaded = yield* loadOrMend(deps, anchor);
       const strange = foreignClusterError(log, anchor, loaded.genesisEntry);
       if (strange !== null) {
-        loaded.machine.release();
+        discard(loaded);
         throw strange;
       }
       yield* forget(store, damaged);
@@ -120,7 +120,7 @@ function* restoreSteps(deps: RestoreDeps): Steps<Restored> {
  * entries.
  */
 function* loadOrMend(deps: RestoreDeps, anchor: Anchor): Steps<Loaded> {
-  const load = (): Steps<Loaded> => loadSteps(readerOf(deps, anchor), anchor, deps.machine);
+  const load = (): Steps<Loaded> => loadSteps(readerOf(deps, anchor), anchor, deps.machine, deps);
   try {
     return yield* load();
   } catch (error) {
@@ -270,8 +270,4 @@ function readerOf(deps: RestoreDeps, anchor: Anchor): CheckpointReader {
 
 function anchorOf({ anchor: at, root }: Manifest): Anchor {
   return { at, root };
-}
-
-function isDamage(error: unknown): error is SmaltiError {
-  return error instanceof SmaltiError && error.code === 'STORAGE_CORRUPT' && 'part' in error.details;
 }

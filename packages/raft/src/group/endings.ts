@@ -51,6 +51,7 @@ export class Endings implements GroupEndings {
       this.#end(closed);
       this.#group.transportGroup?.close();
       events.close(closed('none'));
+      checkpoints?.paging?.views.close();
       log.close((error) => {
         if (checkpoints === null) closeMachine(error);
         else checkpoints.store.close((later) => closeMachine(error ?? later));

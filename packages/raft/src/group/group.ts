@@ -183,7 +183,12 @@ export class GroupFacade<Command, Query, Result>
       const readAt = (at: Cursor): T => {
         runtime.machine.finishBatch();
         if (runtime.machineFailure !== null) throw runtime.machineFailure;
-        return read(runtime.machine.inner, at);
+        runtime.machine.checkReads();
+        try {
+          return read(runtime.machine.inner, at);
+        } finally {
+          runtime.machine.checkReads();
+        }
       };
       if (now.index > wanted) throw indexPassed(wanted, now);
       if (now.index === wanted) return atOnce(resolve, readAt(now));

@@ -6,9 +6,10 @@ import {
   type SmaltiError,
 } from '@smalti/core';
 import type { CheckpointReport } from '@smalti/wire';
-import { captureState } from '../checkpoints/capture.ts';
+import { captureMachine, captureState } from '../checkpoints/capture.ts';
 import { Checkpointer } from '../checkpoints/checkpointer.ts';
 import { Installer } from '../checkpoints/installer.ts';
+import { initialState } from '../checkpoints/load.ts';
 import { Reports } from '../checkpoints/reports.ts';
 import type { Restored } from '../checkpoints/restore.ts';
 import type { Effect } from '../engine/io.ts';
@@ -113,7 +114,7 @@ export class Replica implements ReplicaComponents {
 
   #makeApplier(): Applier {
     const group = this.#group;
-    const { machine, log, network } = group.options;
+    const { machine, log, network, checkpoints } = group.options;
     return new Applier({
       machine,
       log,
@@ -125,6 +126,7 @@ export class Replica implements ReplicaComponents {
       platform: group.platform,
       driver: this.driver,
       fed: (payload, at) => group.sync?.fed(payload, at),
+      ...(checkpoints?.paging == null ? {} : { mayApply: () => this.checkpoints?.pager?.mayApply() ?? true }),
       passed: (entry) => this.checkpoints?.passed(entry),
       applied: (at) => {
         group.age.applied(at.index);
@@ -143,6 +145,14 @@ export class Replica implements ReplicaComponents {
     if (options === null || !isSnapshotStateMachine(machine)) return null;
     const { genesisEntry, applier } = this;
     const { hasher } = group.platform;
+    const state = () => ({
+      machine,
+      version: applier.version.now,
+      sessions: applier.sessions,
+      genesisEntry,
+      log,
+      hasher,
+    });
     return new Checkpointer({
       context: group,
       options,
@@ -152,13 +162,20 @@ export class Replica implements ReplicaComponents {
       reports: this.#reports,
       start: restored.type === 'checkpoint' ? restored.loaded : null,
       about: () => this.#about(),
-      capture: (marker, entry) => {
-        const { version, sessions } = applier;
-        return captureState(
-          { machine, version: version.now, sessions, genesisEntry, log, hasher },
-          marker,
-          entry,
-        );
+      capture: (marker, entry) => captureState(state(), marker, entry),
+      paged: {
+        machine,
+        applier,
+        // With the view's format, the checkpoint can reuse the view's chunks.
+        capture: () =>
+          captureMachine(
+            state(),
+            options.paging?.views.format ?? options.format,
+            applier.at,
+            this.driver.groupTime,
+          ),
+        setFull: (isFull) => group.memory.setExhausted(isFull),
+        repairLocally: (done) => this.installer?.repairLocally(done) === true,
       },
       safeToPrune: () => group.sync?.safeToPrune() ?? null,
       quarantine: (why) => group.endings.quarantine(why),
@@ -168,18 +185,22 @@ export class Replica implements ReplicaComponents {
 
   #makeInstaller(): Installer | null {
     const group = this.#group;
-    const { checkpoints, machine } = group.options;
+    const { checkpoints, machine, log } = group.options;
     if (checkpoints === null || !isSnapshotStateMachine(machine)) return null;
     return new Installer({
       ...group.platform,
       machine,
       store: checkpoints.store,
+      views: checkpoints.paging?.views,
+      isRepair: () => this.checkpoints?.isQuarantined === true,
+      findSkips: (index, done) => this.#skipsInLog.searchBack({ ...group.platform, log }, index, done),
+      note: (text) => group.note('warn', text),
       genesisEntry: this.genesisEntry,
       driver: this.driver,
       applier: this.applier,
       refusal: (anchor) => this.checkpoints?.refuseInstall(anchor) ?? null,
       installed: (loaded) => {
-        this.checkpoints?.installed(loaded);
+        this.checkpoints?.installed(loaded.root === null ? null : loaded);
         // The installed checkpoint may cover the entries of pending commands, so resend them.
         group.leaderLost();
         group.release();
@@ -335,7 +356,8 @@ export class Replica implements ReplicaComponents {
     // Drop ReadIndex requests while a skip entry is uncommitted. The follower times out and asks again.
     if (message.type === 'read-index' && this.skips.holdsReads) return;
     if (message.type !== 'read-index') step();
-    else this.#ticker.read(() => bonded() && step());
+    // A state that cannot be read does not show whether a tick is due.
+    else this.#ticker.read(() => bonded() && !this.#group.options.machine.isDamaged && step());
   }
 
   /**
@@ -348,9 +370,9 @@ export class Replica implements ReplicaComponents {
     if (restored.type === 'checkpoint') {
       // Everything in the checkpoint is committed, even if the log's commit index is lower.
       this.#moved('committed', restored.loaded.anchor.at);
-      this.applier.install(restored.loaded);
-      this.applier.resume();
+      if (this.applier.install(restored.loaded)) this.applier.resume();
     }
+    if (restored.type === 'log') this.#installInitialState();
     if (restored.type === 'needs-state') this.checkpoints?.lacks(restored.anchor, restored.why);
     // Publish the stored commit index now, because the search for skip entries may take a while.
     this.#reportCommitted(this.driver.commit);
@@ -358,6 +380,16 @@ export class Replica implements ReplicaComponents {
       if (error !== null) this.#group.fail(error);
       else if (this.driver.commit > 0) this.#committed(this.driver.commit);
     });
+  }
+
+  #installInitialState(): void {
+    const { machine, checkpoints } = this.#group.options;
+    if (checkpoints?.paging == null || !isSnapshotStateMachine(machine)) return;
+    try {
+      this.applier.install(initialState({ machine, views: checkpoints.paging.views }));
+    } catch (error) {
+      this.applier.fail(error);
+    }
   }
 
   close(why: SmaltiError): void {

@@ -35,7 +35,7 @@ import type { Platform } from '../api/options.ts';
 import { resultBy, resultIn } from '../calls/command-results.ts';
 import type { Commands } from '../calls/commands.ts';
 import type { CommandResult, Request } from '../calls/request.ts';
-import type { Loaded } from '../checkpoints/load.ts';
+import { discard, type InitialState, type Loaded } from '../checkpoints/load.ts';
 import { leadIn } from '../engine/calendar.ts';
 import { jumpIn } from '../engine/time-jumps.ts';
 import type { Driver } from '../group/driver.ts';
@@ -84,6 +84,8 @@ export interface ApplierDeps {
   readonly log: Pick<GroupLog, 'read'>;
   /** Called when a sync strategy's entry is applied. Such an entry does not change the state machine. */
   fed(payload: Uint8Array, at: Cursor): void;
+  /** Present with paging. After it has returned false, nothing is applied until the next call of `advance` or `resume`. */
+  readonly mayApply?: () => boolean;
   /** Called right after an entry is applied, before the next one. */
   passed(entry: Entry): void;
   /** Called after a batch of entries has been applied. */
@@ -163,11 +165,13 @@ export class Applier {
   }
 
   /**
-   * Stops applying. Only the first failure counts, so a command does not become skippable after a failed `beginBatch` or `endBatch`.
+   * Stops applying. Only the first failure counts, so a command does not become skippable after a failed `beginBatch` or `endBatch`. An error
+   * after a failed read of a view does not count, because the disk is at fault, and a repair follows.
+   *
    * @param command the entry whose command has caused the error.
    */
   fail(error: unknown, at = this.#at, command: EntryName | null = null): void {
-    if (this.#stopped) return;
+    if (this.#stopped || /* mark: damage-is-no-failure */ this.#machine.isDamaged) return;
     this.#failure = { at, command };
     this.stop();
     this.#deps.failed(error, at);
@@ -190,34 +194,40 @@ export class Applier {
    * Replaces the state with a checkpoint. If the checkpoint is older than the applied index, later entries are applied again. Requests
    * whose entries the checkpoint covers settle from the checkpoint's session table, or as unknown. Applying must be paused and stays
    * paused, so that other components learn of the checkpoint before any later entry is applied.
+   *
+   * @returns false if the state machine has met a damaged chunk, so that it has no state until the next repair.
    */
-  install({ anchor: { at }, root, sessions, machine: snapshot }: Loaded): void {
+  install(state: Loaded | InitialState): boolean {
     const machine = this.#machine;
+    const { root, sessions } = state;
+    const { at } = state.anchor;
     if (this.#stopped) {
-      snapshot.release();
-      return;
+      discard(state);
+      return true;
     }
     try {
-      installChecked(machine, snapshot, root, this.#deps.platform.logger);
+      installChecked(machine, state, this.#deps.platform.logger);
     } catch (error) {
       this.fail(error, at);
-      return;
+      return this.#stopped;
     }
     this.#at = at;
     this.#skipsInLog.appliesFrom(at.index);
     this.#sessions = sessions;
-    this.version.installed(root.machine.version);
+    this.version.installed(root?.machine.version ?? 1);
     this.#target = Math.max(this.#target, at.index) as Index;
     this.#runs.clear();
     this.#waiting.skipped(at, (key, sequence) => resultIn(sessions, key, sequence, machine.results));
     this.#watches.installed(at);
     this.#deps.applied(at);
+    return true;
   }
 
   #slice(): void {
     const began = this.#clock.now();
     if (!this.#skipsInLog.complete) return;
     while (!this.#stopped && !this.#paused && this.#at.index < this.#target) {
+      if (this.#deps.mayApply?.() === false) return;
       const first = (this.#at.index + 1) as Index;
       const entries = this.#deps.driver.recent(first, this.#target, READ_BYTES);
       if (entries === null || entries.length === 0) {
@@ -280,7 +290,7 @@ export class Applier {
   #applyEach(entries: readonly Entry[], read: boolean): boolean {
     const end = this.#clock.now() + MAX_BATCH_MS;
     for (const entry of entries) {
-      if (this.#stopped) return false;
+      if (this.#deps.mayApply?.() === false || this.#stopped) return false;
       if (entry.index !== this.#at.index + 1)
         violated(`entry ${entry.index} is applied after ${this.#at.index}`);
       if (read && !this.#deps.framer.verify(entry)) {
@@ -423,11 +433,10 @@ export class Applier {
     }
     this.#at = at;
     if (first.type === 'command') {
-      this.#waiting.settled(
-        first.session,
-        first.sequence,
-        this.#answer(first, at, results, own !== undefined),
-      );
+      const result = this.#answer(first, at, results, own !== undefined);
+      // The result codec can read a view too.
+      if (this.#machine.isDamaged) return false;
+      this.#waiting.settled(first.session, first.sequence, result);
     } else if (own !== undefined) {
       this.#waiting.appliedFed(own, at);
     }

@@ -1,7 +1,6 @@
 import {
   type AnyCheckedMachine,
   type ApplyContext,
-  type CheckpointRoot,
   invariant,
   isSnapshotStateMachine,
   type Logger,
@@ -12,6 +11,7 @@ import {
   type StateMachine,
   StateSection,
 } from '@smalti/core';
+import type { InitialState, Loaded } from '../checkpoints/load.ts';
 
 /**
  * Applies commands in order, with `applyBatch` if the state machine has it.
@@ -57,20 +57,28 @@ function applyOne<Command, Query, Result>(
  */
 export function installChecked(
   machine: AnyCheckedMachine,
-  snapshot: Snapshot,
-  root: CheckpointRoot,
+  { machine: snapshot, root, paged }: Loaded | InitialState,
   logger: Logger,
 ): void {
   invariant(isSnapshotStateMachine(machine), 'a machine that was captured can be replaced');
   const { name } = machine.descriptor;
-  try {
+  const install = (): void => {
     machine.installSnapshot(snapshot);
+    // Only now, because a machine with a database records the view's root in `stored`.
+    if (paged?.isOpened === false) snapshot.stored?.(paged.view);
+    machine.checkReads();
+  };
+  try {
+    if (paged === undefined) install();
+    else machine.views?.repair(paged.view, install);
   } catch (error) {
     throw machineError(`installSnapshot of ${name}`, error);
   } finally {
     // Release before counting, because a state machine may wrongly go on using the snapshot's storage.
     snapshot.release();
   }
+  // A machine's initial state may have items.
+  if (root === null) return;
   const stored = root.sections.find((section) => section.name === StateSection.machine)?.items;
   const installed = countItems(machine, root.machine.version, logger);
   if (/* mark: item-count */ installed === null || installed === stored) return;

@@ -58,6 +58,7 @@ export class SkipsInLog {
   #agreed: AgreedAt[] = [];
   #lastMarker = 0 as Index;
   #complete = false;
+  #searchedAfter = 0 as Index;
   /** The index after which applying started. The state up to that index matches the majority's. */
   #appliedFrom = 0 as Index;
   /** The entries that this replica has skipped since `#appliedFrom`. */
@@ -81,22 +82,20 @@ export class SkipsInLog {
     // The log's base may be a checkpoint marker entry.
     this.#lastMarker = deps.log.base.index;
     // Entry 1 is the genesis entry.
-    this.#read(deps, Math.max(after, 1), deps.log.last.index, done);
+    this.#searchedAfter = after;
+    const take = (entries: readonly Entry[]): void => this.written(entries);
+    readEntries(deps, Math.max(after, 1), deps.log.last.index, take, (error) => {
+      this.#complete = error === null;
+      done(error);
+    });
   }
 
-  #read(deps: LogSearchDeps, after: number, last: Index, done: (error: SmaltiError | null) => void): void {
-    if (after >= last) {
-      this.#complete = true;
-      done(null);
-      return;
-    }
-    deps.log.read((after + 1) as Index, last, READ_BYTES, (error, entries) => {
-      if (error !== null) return done(error);
-      this.written(entries);
-      // Entries that are missing were truncated, or replaced by a checkpoint.
-      const end = entries.at(-1)?.index ?? last;
-      deps.scheduler.nextTurn(() => this.#read(deps, end, last, done));
-    });
+  /** Finds the skips between `after` and the start of the first search, before a repair applies those entries. */
+  searchBack(deps: LogSearchDeps, after: Index, done: (error: SmaltiError | null) => void): void {
+    const take = (entries: readonly Entry[]): void => {
+      for (const entry of entries) if (entry.kind === EntryKind.skip) this.#noteSkip(entry);
+    };
+    readEntries(deps, Math.max(after, 1), this.#searchedAfter, take, done);
   }
 
   /** Indexes appended entries, which may still be truncated. */
@@ -225,6 +224,27 @@ export class SkipsInLog {
     const term = this.#consensus.termAt(at.index);
     return term !== undefined && sameCursor(at, { index: at.index, term });
   }
+}
+
+/** Passes the entries from `after`, exclusive, to `last` to `take`, in batches. */
+function readEntries(
+  deps: LogSearchDeps,
+  after: number,
+  last: Index,
+  take: (entries: readonly Entry[]) => void,
+  done: (error: SmaltiError | null) => void,
+): void {
+  if (after >= last) {
+    done(null);
+    return;
+  }
+  deps.log.read((after + 1) as Index, last, READ_BYTES, (error, entries) => {
+    if (error !== null) return done(error);
+    take(entries);
+    // Entries that are missing were truncated, or replaced by a checkpoint.
+    const end = entries.at(-1)?.index ?? last;
+    deps.scheduler.nextTurn(() => readEntries(deps, end, last, take, done));
+  });
 }
 
 function cursorOf({ index, term }: Entry): Cursor {

@@ -89,6 +89,14 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
   ],
   'the start of a backoff whose maximum is sampled': ['raft/agreement:FIRST_BACKOFF_MS'],
   'used only for a plugin that hangs or throws, which no run has': ['core/slow-calls', 'core/guarded-link'],
+  'used only with paging, which has its own scenarios': [
+    'core/chunk-cache',
+    'core/stored-subtree',
+    'core/stored-tree',
+    'raft/pager',
+    'raft/quarantine:BUSY_MS',
+    'raft/quarantine:MAX_LOCAL_PAUSE_MS',
+  ],
   'a limit that is promised to sync strategies, and that they stay within': [
     'raft/bounds',
     'raft/session-state',

@@ -1,0 +1,259 @@
+import {
+  type AnyCheckedMachine,
+  DamagedPart,
+  type Index,
+  machineError,
+  type PartName,
+  SmaltiError,
+  type SnapshotStore,
+  StateSection,
+  type StoredCheckpoint,
+} from '@smalti/core';
+import { run } from '@smalti/core/steps';
+import type { Paging } from '../api/checkpoint-options.ts';
+import type { PagingStatus } from '../api/checkpoints.ts';
+import { votersOf } from '../engine/quorum.ts';
+import type { GroupContext } from '../group/context.ts';
+import type { Applier } from '../machine/applier.ts';
+import type { Captured } from './capture.ts';
+import { findLostChunk } from './chunk-check.ts';
+import type { Cutting } from './cutting.ts';
+
+/** Applying waits for a checkpoint once the overlay exceeds its limit by this factor. */
+const PAUSE_FACTOR = 2;
+/** While no checkpoint can be written, the node counts as full, and applies entries up to this factor. */
+const STUCK_PAUSE_FACTOR = 4;
+/** The delay before a failed private checkpoint is retried, in milliseconds. */
+const RETRY_MS = 5_000;
+
+/** The dependencies of the pager. */
+export interface PagerDeps {
+  readonly context: Pick<GroupContext, 'platform' | 'consensus' | 'note' | 'wake'>;
+  readonly paging: Paging;
+  readonly store: SnapshotStore;
+  readonly machine: Pick<AnyCheckedMachine, 'descriptor' | 'overlayBytes'>;
+  readonly applier: Pick<Applier, 'at' | 'paused' | 'stopped' | 'advance' | 'fail'>;
+  /** Takes a snapshot of the state machine at the applied index, for a private checkpoint. @throws any error from the machine. */
+  capture(): Captured;
+  /** Reports whether this node's memory must count as full, because its overlay cannot be written. */
+  setFull(isFull: boolean): void;
+}
+
+type PagerCutting = Pick<Cutting, 'isIdle' | 'waitsForSpace' | 'take'>;
+
+/**
+ * Bounds the overlay of a paged state machine: the changes that it holds in memory because no checkpoint on disk has them yet. If the
+ * group's checkpoints do not come in time, the pager writes a private one, which has no manifest and gets no vote.
+ */
+export class Pager {
+  readonly #deps: PagerDeps;
+  readonly #cutting: () => PagerCutting;
+  #isWaiting = false;
+  #isFull = false;
+  /** No private checkpoint starts before this time. */
+  #retryAt = 0;
+  /** True from a marker until a checkpoint has made the overlay shrink. Another marker would not help meanwhile. */
+  #isMarkerUnused = false;
+  /** The marker at which the machine's items last differed from its spans. */
+  #differedAt: Index | null = null;
+  #hasWarnedOfSoleVoter = false;
+  /** Identifies the running check of all chunks, or is null. */
+  #check: object | null = null;
+
+  constructor(deps: PagerDeps, cutting: () => PagerCutting) {
+    this.#deps = deps;
+    this.#cutting = cutting;
+    deps.paging.views.onDamage = () => deps.context.wake();
+  }
+
+  /** The failed read that the state must be repaired for, or null. */
+  get damage(): DamagedPart | null {
+    return this.#deps.paging.views.damage;
+  }
+
+  /** True while applying waits for a checkpoint. */
+  get isWaiting(): boolean {
+    return this.#isWaiting;
+  }
+
+  /** True if this node needs a checkpoint marker to free its overlay. */
+  get wantsMarker(): boolean {
+    return !this.#isMarkerUnused && this.#cutting().isIdle && this.#exceeds(1);
+  }
+
+  /** Called when a checkpoint marker entry is applied. */
+  passedMarker(): void {
+    this.#isMarkerUnused = this.#exceeds(1);
+  }
+
+  /**
+   * Handles a full pass whose root differs from that of the spans. The machine's own data is then not what its views and its overlay say,
+   * so it is rebuilt. If that gives the same difference again, the machine has a bug.
+   */
+  differs(at: Index, root: PartName): void {
+    const { applier, paging, machine } = this.#deps;
+    const text = `the items of ${machine.descriptor.name} at ${at} are not what the spans of its snapshot declare`;
+    if (this.#differedAt === at)
+      applier.fail(new SmaltiError('MACHINE_FAILED', `${text}: record every write in its PagedStore`));
+    else paging.views.report(new DamagedPart(root, text));
+    this.#differedAt = at;
+  }
+
+  /** The applier asks before each entry. After a refusal, the pager resumes it. */
+  mayApply(): boolean {
+    if (this.damage !== null) return false;
+    if (!this.#mustWait()) return true;
+    const { context } = this.#deps;
+    // This wait may be long, and another voter may be able to apply.
+    if (!this.#isWaiting && this.#isStuck() && context.consensus.leads)
+      context.platform.scheduler.endOfTurn(() => context.consensus.transfer(null));
+    this.#isWaiting = true;
+    context.wake();
+    return false;
+  }
+
+  /** Hands a checkpoint whose chunks are all stored to the snapshot that it was made from. */
+  stored(captured: Captured, checkpoint: StoredCheckpoint): void {
+    const { applier, paging, machine } = this.#deps;
+    // During an install, the machine has already been told what it will change.
+    if (this.damage !== null || /* mark: no-stored-in-install */ applier.paused || applier.stopped) return;
+    const before = this.#overlayBytes();
+    try {
+      captured.machine?.stored?.(paging.views.open(checkpoint));
+    } catch (error) {
+      applier.fail(machineError(`stored of the snapshot of ${machine.descriptor.name}`, error));
+    }
+    if (this.#overlayBytes() < before) this.#isMarkerUnused = false;
+    const isUseless =
+      captured.isPrivate === true && applier.at.index === captured.at.index && this.#exceeds(1);
+    if (isUseless) this.failed('overlayBytes of the state machine does not shrink when a snapshot is stored');
+  }
+
+  /** Like {@link stored}, for a checkpoint that was in the store before its marker was applied. */
+  replayed(captured: Captured, root: PartName): void {
+    const checkpoint = this.#deps.paging.views.find(root);
+    const items = checkpoint?.root.sections.find(({ name }) => name === StateSection.machine)?.items;
+    try {
+      if (checkpoint !== null && items === captured.machine?.length) this.stored(captured, checkpoint);
+    } catch {
+      // The snapshot has no valid length. The next checkpoint reports that.
+    }
+  }
+
+  /** Handles a private checkpoint that has failed. */
+  failed(why: string): void {
+    const { context } = this.#deps;
+    this.#retryAt = context.platform.clock.now() + RETRY_MS;
+    if (this.damage === null) context.note('warn', `the changes in memory cannot be written to disk: ${why}`);
+  }
+
+  /** Starts the repair for a chunk that the store lacks. */
+  lost(part: unknown): void {
+    this.#deps.paging.views.report(new DamagedPart(part as PartName, 'it is missing'));
+  }
+
+  /** Verifies all chunks of a checkpoint in the background, unless such a check is running. */
+  checkAll(root: PartName): void {
+    if (this.#check !== null) return;
+    const { context, store, paging } = this.#deps;
+    const check = { reads: () => true, isCancelled: (): boolean => this.#check !== check };
+    const lease = store.lease(root, Number.MAX_SAFE_INTEGER);
+    this.#check = check;
+    // The store reports its own failure to the group.
+    run(findLostChunk({ ...context.platform, store }, root, check), (_, lost) => {
+      lease.release();
+      if (check.isCancelled()) return;
+      this.#check = null;
+      if (lost != null) paging.views.report(lost);
+    });
+  }
+
+  /** Forgets what was known of a state that is being replaced. */
+  reset(): void {
+    this.#check = null;
+    this.#isMarkerUnused = false;
+  }
+
+  status(): PagingStatus {
+    const { views, cacheBytes, overlayBytes } = this.#deps.paging;
+    return {
+      cacheBytes: views.cachedBytes,
+      maxCacheBytes: cacheBytes,
+      overlayBytes: this.#overlayBytes(),
+      maxOverlayBytes: overlayBytes,
+      coldReads: views.coldReads,
+      waiting: this.#isWaiting,
+    };
+  }
+
+  /** @returns the milliseconds until the next check is needed, unless an event comes first. */
+  poll(now: number): number {
+    const { applier } = this.#deps;
+    this.#warnOfSoleVoter();
+    if (this.damage !== null || applier.paused || applier.stopped) {
+      this.#setFull(false);
+      return Number.POSITIVE_INFINITY;
+    }
+    if (this.#isWaiting && !this.#mustWait()) {
+      this.#isWaiting = false;
+      applier.advance(0 as Index);
+      // Applying has changed what the rest depends on.
+      this.#deps.context.wake();
+      return Number.POSITIVE_INFINITY;
+    }
+    const isOver = this.#exceeds(PAUSE_FACTOR);
+    if (isOver && now >= this.#retryAt && this.#cutting().isIdle) this.#cutPrivately();
+    // A retry does not end the refusals: only a smaller overlay does.
+    this.#setFull(isOver && (this.#isFull || this.#isStuck()));
+    return isOver && now < this.#retryAt ? this.#retryAt - now : Number.POSITIVE_INFINITY;
+  }
+
+  #setFull(isFull: boolean): void {
+    if (isFull !== this.#isFull) this.#deps.setFull(isFull);
+    this.#isFull = isFull;
+  }
+
+  #cutPrivately(): void {
+    try {
+      this.#cutting().take(this.#deps.capture());
+    } catch (error) {
+      this.failed(`cannot take a snapshot of the state machine: ${(error as Error).message}`);
+      this.#deps.context.wake();
+    }
+  }
+
+  #mustWait(): boolean {
+    if (!this.#exceeds(/* mark: overlay-pause */ PAUSE_FACTOR)) return false;
+    return !this.#isStuck() || this.#exceeds(STUCK_PAUSE_FACTOR);
+  }
+
+  /** Returns true if waiting would not make the overlay shrink soon. */
+  #isStuck(): boolean {
+    return this.#cutting().waitsForSpace || this.#deps.context.platform.clock.now() < this.#retryAt;
+  }
+
+  #exceeds(factor: number): boolean {
+    return this.#overlayBytes() > factor * this.#deps.paging.overlayBytes;
+  }
+
+  #overlayBytes(): number {
+    const { machine, applier } = this.#deps;
+    try {
+      return applier.stopped ? 0 : machine.overlayBytes;
+    } catch (error) {
+      applier.fail(error);
+      return 0;
+    }
+  }
+
+  #warnOfSoleVoter(): void {
+    if (this.#hasWarnedOfSoleVoter) return;
+    const { context } = this.#deps;
+    this.#hasWarnedOfSoleVoter = true;
+    if (votersOf(context.consensus.configuration).length !== 1) return;
+    context.note(
+      'warn',
+      'this node is the only voter and uses paging, so its disk holds the only copy of the state: add voters, or take backups',
+    );
+  }
+}

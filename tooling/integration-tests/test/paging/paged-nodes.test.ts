@@ -1,0 +1,303 @@
+import { type Logger, type PartName, SmaltiError, silentLogger } from '@smalti/core';
+import {
+  type DefinedMachine,
+  defineMachine,
+  type MachineCommand,
+  type MachineQuery,
+  mapOf,
+} from '@smalti/machine';
+import type { CheckpointOptions } from '@smalti/raft';
+import { snapshotSync } from '@smalti/snapshot-sync';
+import { describe, expect, it, vi } from 'vitest';
+import { SimCluster } from '../../src/sim-cluster.ts';
+
+const keyOf = (i: number) => `key ${String(i).padStart(5, '0')}`;
+const counters = defineMachine({
+  name: 'example.com/counters',
+  state: { rows: mapOf<{ count: number; text: string }>() },
+  commands: {
+    add: ({ rows }, [from, to]: [number, number]) => {
+      for (let i = from; i < to; i++)
+        rows.update(keyOf(i), (row) => ({ count: (row?.count ?? 0) + 1, text: `${i} `.repeat(20) }));
+    },
+    // A careless handler, which turns any error into a result.
+    sum: ({ rows }) => {
+      try {
+        return [...rows.values()].reduce((sum, { count }) => sum + count, 0);
+      } catch {
+        return -1;
+      }
+    },
+  },
+  queries: {
+    total: ({ rows }) => {
+      try {
+        return [...rows.values()].reduce((sum, { count }) => sum + count, 0);
+      } catch {
+        return -1;
+      }
+    },
+  },
+});
+const TOTAL = counters.query('total', undefined);
+const PAGING = { cacheBytes: 0, overlayBytes: 1 << 20 };
+
+type Options = Omit<CheckpointOptions, 'store'>;
+
+class Cluster extends SimCluster<MachineCommand, MachineQuery, unknown, DefinedMachine> {
+  readonly logs: string[];
+
+  constructor(size: number, checkpoints: (id: string) => Options, machine: () => DefinedMachine = counters) {
+    const logs: string[] = [];
+    const log = (text: string) => void logs.push(text);
+    const logger: Logger = { ...silentLogger, warn: log, error: log, with: () => logger };
+    super({
+      size,
+      machine,
+      checkpoints: (id) => ({ keepBytes: 0, ...checkpoints(id) }),
+      sync: () => [snapshotSync()],
+      logger: () => logger,
+    });
+    this.logs = logs;
+  }
+
+  async add(from: number, to: number): Promise<void> {
+    await this.sim.complete((await this.untilLeader()).group.execute(counters.command('add', [from, to])));
+  }
+
+  /** Returns the chunks that the checkpoint has added to the leader's store. */
+  async checkpoint(): Promise<PartName[]> {
+    const { id, group } = await this.untilLeader();
+    const before = new Set(this.store(id).data.parts.keys());
+    await this.sim.complete(group.checkpoints.take());
+    await this.sim.runFor(1_000);
+    const isLeaf = (bytes: Uint8Array) => bytes[0] === 1 && Buffer.from(bytes).includes('key 0');
+    return [...this.store(id).data.parts].flatMap(([name, bytes]) =>
+      !before.has(name) && isLeaf(bytes) ? [name] : [],
+    );
+  }
+
+  lose(id: string, chunk: PartName | undefined): void {
+    expect(this.store(id).data.parts.delete(chunk as PartName)).toBe(true);
+  }
+
+  async total(id: string, consistency: 'weak' | 'strong' = 'strong'): Promise<unknown> {
+    return (await this.sim.complete(this.member(id).group.query(TOTAL, consistency))).result;
+  }
+
+  paging(id: string) {
+    return this.member(id).group.status().checkpoints?.paging;
+  }
+
+  untilServing(id: string): Promise<void> {
+    return this.sim.complete(this.member(id).group.when.online({ timeoutMs: 60_000 }), 70_000);
+  }
+
+  /** Takes a checkpoint, and checks that every node has computed the agreed root and has this total. */
+  async expectHealthy(total: number): Promise<void> {
+    await this.add(0, 1);
+    await this.checkpoint();
+    const newest = this.running.map(({ group }) => group.checkpoints.list().at(-1));
+    for (const [i, { id, group, faults }] of this.running.entries()) {
+      expect(newest[i]).toEqual({ ...newest[0], agreed: true });
+      expect([await this.total(id), group.status().trouble, faults]).toEqual([total + 1, null, []]);
+    }
+    expect(this.logs.filter((text) => /diverged|state machine failed/.test(text))).toEqual([]);
+  }
+}
+
+/** Returns a cluster with two checkpoints and a compacted log, with the leaves that both share and those of the second alone. */
+async function grown(
+  size = 3,
+  options: (id: string) => Options = () => ({ paging: PAGING }),
+  machine?: () => DefinedMachine,
+) {
+  const cluster = await new Cluster(size, options, machine).ready();
+  await cluster.add(0, 300);
+  const shared = await cluster.checkpoint();
+  await cluster.add(300, 400);
+  const newest = await cluster.checkpoint();
+  await cluster.add(0, 1);
+  return { cluster, shared: shared[2], newest: newest.at(-1) };
+}
+
+describe('paged nodes', () => {
+  it('agree with an unpaged one, and can switch at a restart', async () => {
+    let unpaged = 'n1';
+    const { cluster } = await grown(3, (id) => (id === unpaged ? {} : { paging: PAGING }));
+    unpaged = 'n2';
+    for (const id of ['n1', 'n2']) await cluster.restart(id);
+    await cluster.expectHealthy(401);
+    expect(cluster.ids.map((id) => cluster.paging(id)?.overlayBytes)).toEqual([0, undefined, 0]);
+  });
+
+  it('restart and catch up without appending an item', async () => {
+    const emptySnapshot = vi.fn();
+    const { cluster } = await grown(3, undefined, () => Object.assign(counters(), { emptySnapshot }));
+    const [{ id }] = await cluster.followers();
+    cluster.crash(id);
+    for (let round = 0; round < 3; round++) {
+      await cluster.add(round, round + 1);
+      await cluster.checkpoint();
+    }
+    await cluster.boot(id);
+    await cluster.untilServing(id);
+    expect(cluster.sync(id).totals.done).toBe(1);
+    await cluster.expectHealthy(404);
+    expect(emptySnapshot).not.toHaveBeenCalled();
+  });
+
+  it('never hold much more than twice the limit of the overlay, also in a replay', async () => {
+    let most = 0;
+    const watched = () => {
+      const machine = counters();
+      const apply = machine.apply.bind(machine);
+      machine.apply = (command, context) => {
+        most = Math.max(most, machine.overlayBytes ?? 0);
+        return apply(command, context);
+      };
+      return machine;
+    };
+    let overlayBytes = 1 << 20;
+    const cluster = await new Cluster(3, () => ({ paging: { overlayBytes } }), watched).ready();
+    for (let i = 0; i < 30; i++) await cluster.add(10 * i, 10 * i + 10);
+    for (const id of cluster.ids) cluster.crash(id);
+    [overlayBytes, most] = [4_096, 0];
+    for (const id of cluster.ids) await cluster.boot(id);
+    for (let i = 30; i < 60; i++) await cluster.add(10 * i, 10 * i + 10);
+    await cluster.sim.runFor(3_000);
+    expect(most).toBeGreaterThan(overlayBytes);
+    expect(most).toBeLessThanOrEqual(2 * overlayBytes);
+    for (const id of cluster.ids) expect(cluster.paging(id)?.overlayBytes).toBeLessThanOrEqual(overlayBytes);
+    await cluster.expectHealthy(600);
+  });
+
+  it('count as full while a full disk keeps the overlay in memory, and then hand over the leadership and wait', async () => {
+    const cluster = await new Cluster(3, () => ({ paging: { overlayBytes: 4_096 } })).ready();
+    const { id, group } = await cluster.untilLeader();
+    const store = cluster.store(id);
+    const put = store.put.bind(store);
+    store.put = (_, done) =>
+      cluster.sim.node(id).ports.scheduler.endOfTurn(() => done(new SmaltiError('STORAGE_FULL', 'full')));
+    for (let i = 0; i < 6; i++) await cluster.add(10 * i, 10 * i + 10);
+    expect([group.memory.full, cluster.paging(id)?.waiting]).toEqual([[id], false]);
+    const { group: follower } = (await cluster.followers())[0];
+    for (let i = 6; i < 10; i++)
+      await cluster.sim.complete(follower.execute(counters.command('add', [10 * i, 10 * i + 10])));
+    await cluster.sim.runFor(1_000);
+    expect([cluster.leader?.id === id, cluster.paging(id)?.waiting]).toEqual([false, true]);
+    expect(cluster.paging(id)?.overlayBytes).toBeLessThan(5 * 4_096);
+    store.put = put;
+    await cluster.sim.runFor(10_000);
+    expect(group.memory.full).toEqual([]);
+    await cluster.expectHealthy(100);
+  });
+});
+
+describe('a lost chunk', () => {
+  it.each(['leader', 'follower'])(
+    'fails a query on a %s with a retryable error, and is fetched from a peer',
+    async (role) => {
+      const { cluster, shared } = await grown();
+      const { id } = role === 'leader' ? await cluster.untilLeader() : (await cluster.followers())[0];
+      cluster.lose(id, shared);
+      await expect(cluster.total(id)).rejects.toMatchObject({ code: 'OFFLINE', retryable: true });
+      await cluster.sim.runFor(1);
+      await cluster.untilServing(id);
+      expect(await cluster.total(id, 'weak')).toBe(401);
+      await cluster.expectHealthy(401);
+    },
+  );
+
+  it('never becomes the result of a command that catches the error, nor makes it skippable', async () => {
+    const { cluster, shared } = await grown();
+    const [{ id, group }] = await cluster.followers();
+    cluster.lose(id, shared);
+    const sum = group.execute(counters.command('sum', undefined));
+    await expect(cluster.sim.complete(sum)).rejects.toMatchObject({ code: 'OFFLINE', outcome: 'unknown' });
+    expect(group.status().machineFailure).toBeNull();
+    await cluster.untilServing(id);
+    await cluster.expectHealthy(401);
+  });
+
+  it('on each of three nodes is repaired by the others', async () => {
+    const cluster = await new Cluster(3, () => ({ paging: PAGING })).ready();
+    await cluster.add(0, 300);
+    const leaves = await cluster.checkpoint();
+    await cluster.add(300, 301);
+    await cluster.checkpoint();
+    for (const [i, id] of cluster.ids.entries()) cluster.lose(id, leaves[i]);
+    for (const id of cluster.ids)
+      await expect(cluster.total(id, 'weak')).rejects.toMatchObject({ code: 'OFFLINE' });
+    await cluster.sim.runFor(1);
+    for (const id of cluster.ids) await cluster.untilServing(id);
+    await cluster.expectHealthy(301);
+  });
+
+  it('that no call reads is found by the check of each period', async () => {
+    const { cluster, shared } = await grown(3, () => ({ paging: PAGING, fullEveryMs: 60_000 }));
+    const [{ id }] = await cluster.followers();
+    const { parts } = cluster.store(id).data;
+    parts.set(shared as PartName, new Uint8Array(9));
+    await cluster.sim.runFor(130_000);
+    expect(parts.get(shared as PartName)?.length).toBeGreaterThan(9);
+    await cluster.expectHealthy(401);
+  });
+
+  it('of the newest checkpoint of a sole voter is written again by a replay', async () => {
+    const { cluster, newest } = await grown(1);
+    cluster.lose('n1', newest);
+    await expect(cluster.total('n1')).rejects.toMatchObject({ code: 'OFFLINE' });
+    const { group } = cluster.member('n1');
+    const { index } = group.status().applied;
+    // The node refuses reads until it is back where it was.
+    const served: number[] = [];
+    await cluster.until('the node answers again', () => {
+      if (group.status().trouble === null) served.push(group.status().applied.index);
+      return served.some((each) => each > index);
+    });
+    expect(Math.min(...served)).toBe(index);
+    await cluster.expectHealthy(401);
+    expect(cluster.logs[0]).toContain('only voter');
+  });
+
+  it('of a sole voter with a whole log is replaced by a replay from the first entry', async () => {
+    const cluster = await new Cluster(1, () => ({ paging: PAGING })).ready();
+    await cluster.add(0, 300);
+    cluster.lose('n1', (await cluster.checkpoint())[2]);
+    await expect(cluster.total('n1')).rejects.toMatchObject({ code: 'OFFLINE' });
+    await cluster.sim.runFor(1);
+    await cluster.untilServing('n1');
+    await cluster.expectHealthy(300);
+  });
+
+  it('of both checkpoints keeps a sole voter in quarantine, which names the chunk and the restore command', async () => {
+    const { cluster, shared } = await grown(1);
+    cluster.lose('n1', shared);
+    await expect(cluster.total('n1')).rejects.toMatchObject({ code: 'OFFLINE' });
+    await cluster.sim.runFor(60_000);
+    const { group } = cluster.member('n1');
+    expect(group.status().trouble).toMatch(new RegExp(`${shared}.*smalti restore`));
+    expect(group.checkpoints.list()).toHaveLength(2);
+  });
+});
+
+describe('paging is refused', () => {
+  const start = (options: Options, members: object) =>
+    new Cluster(
+      1,
+      () => options,
+      () => Object.assign(counters(), members),
+    ).ready();
+
+  it.each<[string, Options, object]>([
+    ['needs a state machine with openSnapshot', { paging: {} }, { openSnapshot: undefined }],
+    ['openSnapshot of example.com/counters is async', { paging: {} }, { openSnapshot: async () => null }],
+    ['set the option paging', {}, { needsPaging: true }],
+  ])('with "%s"', async (text, options, members) => {
+    await expect(start(options, members)).rejects.toMatchObject({
+      code: 'PLUGIN_MISMATCH',
+      message: expect.stringContaining(text),
+    });
+  });
+});
