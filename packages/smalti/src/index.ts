@@ -116,6 +116,7 @@ export { cborCodec, UnrecoverableError } from '@smalti/collections';
 export {
   type ApplyContext,
   bytesCodec,
+  type CheckpointView,
   type Codec,
   type Discovery,
   jsonCodec,
@@ -136,6 +137,7 @@ export {
   type MachineDefinition,
   type MachineMap,
   mapOf,
+  PagedStore,
   type ReadonlyMachineMap,
 } from '@smalti/machine';
 export type {

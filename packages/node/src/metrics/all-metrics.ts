@@ -357,6 +357,24 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       'The size of the newest checkpoint.',
       (status) => newestOf(status)?.bytes ?? null,
     ),
+    ofStatus(
+      'paging.cache',
+      'By',
+      'The memory of cached checkpoint chunks, on a node with paging.',
+      ({ checkpoints }) => checkpoints?.paging?.cacheBytes ?? null,
+    ),
+    ofStatus(
+      'paging.overlay',
+      'By',
+      'The memory of the changes that no checkpoint has yet, on a node with paging.',
+      ({ checkpoints }) => checkpoints?.paging?.overlayBytes ?? null,
+    ),
+    counter(
+      'paging.cold.reads',
+      '{part}',
+      'Chunks that a node with paging read from disk, because they were not cached.',
+      ({ status }) => status?.checkpoints?.paging?.coldReads ?? null,
+    ),
     checkpointDuration,
     counter(
       'checkpoint.written',

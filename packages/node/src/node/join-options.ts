@@ -3,6 +3,7 @@ import {
   CHECKPOINT_VERSION,
   type CheckpointFormat,
   type PartArchive,
+  SmaltiError,
   type TicketValidator,
 } from '@smalti/core';
 import { dnsDiscovery } from '@smalti/platform-node';
@@ -42,6 +43,11 @@ export function joinOptions(
   const given = discover === undefined ? plugins.given.discovery : dnsDiscovery(discover);
   const discovery = typeof given === 'function' ? given() : given;
   plugins.use('discovery', [discovery]);
+  const { paging } = settings;
+  if (paging && checkpoints === null) {
+    const text = `the option paging needs a state machine with snapshots, which ${machine.descriptor.name} lacks: remove the option`;
+    throw new SmaltiError('PLUGIN_MISMATCH', text, { details: { option: 'paging' } });
+  }
   return {
     keys,
     machine,
@@ -61,7 +67,9 @@ export function joinOptions(
     limits,
     ...(checkpoints === null
       ? {}
-      : { checkpoints: { ...settings.checkpoints, ...checkpoints, format: FORMAT } }),
+      : {
+          checkpoints: { ...settings.checkpoints, ...checkpoints, format: FORMAT, ...(paging && { paging }) },
+        }),
     ordered,
   };
 }

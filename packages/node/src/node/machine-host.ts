@@ -28,9 +28,14 @@ export class MachineHost {
   #temporary: string | null = null;
   #abandon: (error: SmaltiError) => void = () => {};
 
-  /** @throws SmaltiError `BAD_OPTION`, or what the `machine` function throws. */
+  /** @throws SmaltiError `BAD_OPTION`, `PLUGIN_MISMATCH`, or what the `machine` function throws. */
   constructor(settings: MemberSettings) {
     const { machine } = settings;
+    if (settings.paging && machine === undefined) {
+      const text =
+        'the option paging needs a custom state machine, because the built-in keyspace stays in memory: remove the option';
+      throw new SmaltiError('PLUGIN_MISMATCH', text, { details: { option: 'paging' } });
+    }
     this.#settings = settings;
     this.machine = CheckedMachine.of(
       typeof machine === 'object'

@@ -68,6 +68,14 @@ export const object: Check<object> = (value) => {
   return value;
 };
 
+/** Accepts the fields of a section, true for its defaults, or false, which gives null. */
+export const switchedSection: Check<object | null> = (value) => {
+  if (typeof value === 'boolean') return value ? {} : null;
+  if (typeof value !== 'object' || value === null || Array.isArray(value))
+    throw new RangeError('must be true, false or an object');
+  return value;
+};
+
 export const textOrBytes: Check<string | Uint8Array> = (value) => {
   if (typeof value === 'string' || isUint8Array(value)) return value;
   throw new RangeError('must be a string or a Uint8Array');

@@ -3,6 +3,7 @@
  * options of `openSmalti` and the reference pages are derived from these rows. After a change, run `pnpm generate`.
  */
 import { MAX_PAYLOAD_BYTES } from '@smalti/core';
+import type { PagingOptions } from '@smalti/raft';
 import { PLUGIN_CHECKS, type Plugins } from '../plugins/kinds.ts';
 import * as checks from './checks.ts';
 import { checkMachineSetting } from './machine-setting.ts';
@@ -510,6 +511,17 @@ export const SETTINGS = {
     }),
     default: {},
     help: 'When checkpoints are taken, and how fast they are written.',
+  },
+  paging: {
+    fileKey: 'paging',
+    option: 'paging',
+    type: {
+      ...section('paging', { cacheBytes: bytes(0), overlayBytes: bytes(4 * KIB) }),
+      check: checks.switchedSection as checks.Check<PagingOptions | null>,
+      ts: "boolean | Section<'paging'>",
+    },
+    defaultText: 'false',
+    help: 'Makes a custom state machine read its checkpoint on demand, so that the state may exceed memory. Give `true`, or the limits.',
   },
   machine: {
     fileKey: 'machine',

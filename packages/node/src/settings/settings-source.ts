@@ -106,7 +106,7 @@ export class SettingsSource implements SettingsOrigin {
 
   #parse({ value, where }: Given, { check, fields }: ValueType, { secret }: Setting): unknown {
     const parsed = checked(where(), value, check, secret);
-    if (fields === undefined) return parsed;
+    if (fields === undefined || parsed === null) return parsed;
     if (this.origin === 'options') checkOptions(where(), parsed as object, nameSet(Object.keys(fields)));
     const entries = Object.entries(parsed as object).flatMap(([field, each]: [string, unknown]) => {
       const checkField = Object.hasOwn(fields, field) ? fields[field] : undefined;

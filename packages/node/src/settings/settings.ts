@@ -1,12 +1,12 @@
 import type { GroupId, Preference } from '@smalti/core';
-import type { AutopilotOptions, CheckpointOptions, Limits, Timing } from '@smalti/raft';
+import type { AutopilotOptions, CheckpointOptions, Limits, PagingOptions, Timing } from '@smalti/raft';
 import type { Plugins } from '../plugins/index.ts';
 import type { MachineFactory, MachineOpener } from '../service/index.ts';
 import type { LogLevel } from './checks.ts';
 import type { SettingsOrigin, SettingValues } from './schema.ts';
 
 /** When checkpoints are taken, and how fast they are written. */
-export type CheckpointSettings = Omit<CheckpointOptions, 'store' | 'format' | 'saver'> & {
+export type CheckpointSettings = Omit<CheckpointOptions, 'store' | 'format' | 'saver' | 'paging'> & {
   /**
    * The percentage of a busy node's time that goes to checkpoints and to serving lagging members. This background work also uses any
    * idle time. From 1 to 100. Default 25.
@@ -90,6 +90,8 @@ export interface MemberSettings extends SettingsOrigin {
   /** The master names that `SENTINEL MASTERS` lists. Default: `mymaster`. */
   readonly sentinelNames?: readonly string[];
   readonly checkpoints: CheckpointSettings;
+  /** Null or absent if the whole state is in memory. */
+  readonly paging?: PagingOptions | null | undefined;
   readonly sync: SyncChoice;
   readonly plugins?: Plugins;
   /** Creates the node's state machine; absent if the node runs the keyspace. */

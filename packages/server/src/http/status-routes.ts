@@ -50,7 +50,8 @@ export function statusRoutes(service: NodeService): Hono<HttpEnv> {
     const backups = context.req.query('backups') === 'true' ? { backups: await askForBackups(service) } : {};
     const wanted = context.req.query('digest');
     let digest: Digest | null;
-    if (wanted === NO_DIGEST) {
+    // A digest reads the whole state, which a paged node has only on disk.
+    if (wanted === NO_DIGEST || (wanted === undefined && group.status().checkpoints?.paging !== undefined)) {
       digest = null;
     } else if (wanted === undefined) {
       digest = await digests.latest();

@@ -71,6 +71,7 @@ const OPTIONS: OptionNames<ExploreOptions> = {
   timing: true,
   limits: true,
   checkpoints: true,
+  paging: true,
   machine: true,
   plugins: true,
 };

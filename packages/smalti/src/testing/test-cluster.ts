@@ -14,7 +14,7 @@ import type { VirtualTime } from './virtual-time.ts';
 
 /** The options of {@link testCluster}. */
 export interface TestClusterOptions
-  extends Pick<MemberOptions, 'timing' | 'limits' | 'checkpoints' | 'machine' | 'logger'> {
+  extends Pick<MemberOptions, 'timing' | 'limits' | 'checkpoints' | 'paging' | 'machine' | 'logger'> {
   /** The number of nodes, 1 to 9. They are named `n1`, `n2` and so on. Default 3. */
   readonly nodes?: number;
   /** Determines election timeouts and all other randomness. Default 1. */
@@ -57,6 +57,7 @@ const OPTIONS = {
   timing: true,
   limits: true,
   checkpoints: true,
+  paging: true,
   machine: true,
   logger: true,
   plugins: true,

@@ -23,7 +23,7 @@ export const TEST_PASSWORD = 'password of a test cluster';
 /** The options of `openSmalti` that apply to the nodes of a test cluster. */
 export type TestNodeOptions = Pick<
   MemberOptions,
-  'timing' | 'limits' | 'checkpoints' | 'machine' | 'logger' | 'plugins'
+  'timing' | 'limits' | 'checkpoints' | 'paging' | 'machine' | 'logger' | 'plugins'
 >;
 
 /** The configuration of one node. */
