@@ -16,7 +16,7 @@ import {
 } from '@smalti/core';
 
 /** The code of an error that is thrown or passed to a callback, or the error's name if it has no code. */
-export type Refusal = 'SYNC_REFUSED' | 'TypeError' | 'RangeError';
+export type Refusal = 'SYNC_REFUSED' | 'PLUGIN_MISMATCH' | 'TypeError' | 'RangeError';
 type ErrorListener = (error: unknown) => void;
 
 /** A request from a sync strategy that the host must refuse. */
@@ -114,7 +114,7 @@ export const OF_ALL: readonly Attempt<Any>[] = [
   { what: 'a message for nobody', refused: [null], make: (cx) => cx.sendTo('nobody' as PeerId, UNENCODABLE) },
   {
     what: 'a message without bytes',
-    refused: [null, 'TypeError'],
+    refused: [null, 'PLUGIN_MISMATCH'],
     make: (cx) => void cx.broadcast(UNENCODABLE),
   },
   {
