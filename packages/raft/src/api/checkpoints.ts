@@ -74,11 +74,13 @@ export interface CheckpointStatus {
 
 /** The memory and the reads of a paged state. */
 export interface PagingStatus {
-  /** The memory that cached chunks use, and its limit. */
+  /** The memory that cached chunks use. */
   readonly cacheBytes: number;
+  /** The limit of the cache. */
   readonly maxCacheBytes: number;
-  /** The memory of the changes that no checkpoint on this disk has yet, and the size above which the node requests one. */
+  /** The memory of the changes that no checkpoint on this disk has yet. */
   readonly overlayBytes: number;
+  /** The size of the overlay above which the node requests a checkpoint. */
   readonly maxOverlayBytes: number;
   /** The number of chunks that were not in the cache, and were read from the store, since the group started. */
   readonly coldReads: number;

@@ -19,10 +19,10 @@ import { PartBatches } from './part-batches.ts';
 
 /** The dependencies and callbacks of {@link Cutting}. */
 export interface CuttingDeps {
-  readonly context: Pick<GroupContext, 'platform' | 'note' | 'fail'> & Partial<Pick<GroupContext, 'wake'>>;
+  readonly context: Pick<GroupContext, 'platform' | 'note' | 'fail' | 'wake'>;
   readonly store: SnapshotStore;
-  /** Present with paging. */
-  readonly pager?: Pick<
+  /** Null without paging. */
+  readonly pager: Pick<
     Pager,
     'damage' | 'isWaiting' | 'stored' | 'failed' | 'lost' | 'checkAll' | 'differs'
   > | null;
@@ -218,13 +218,13 @@ export class Cutting {
   }
 
   #wakePager(): void {
-    if (this.#deps.pager != null) this.#deps.context.wake?.();
+    if (this.#deps.pager !== null) this.#deps.context.wake();
   }
 
   /** Hands the finished checkpoint to a paged state machine, while the job's lease still protects the chunks. */
   #stored({ captured }: Job, pass: Pass, period: number): void {
     const { pager } = this.#deps;
-    if (pager == null) return;
+    if (pager === null) return;
     if (captured.isPrivate === true) {
       // A view's time says when the whole state was last read, which a private checkpoint does not do.
       pager.stored(captured, {
@@ -297,20 +297,20 @@ export class Cutting {
     const now = context.platform.clock.now();
     job.lease?.release();
     // A lease that expired in a suspended process would cost a paged node the only copy of its changes.
-    job.lease = store.lease(null, pager == null ? now + LEASE_MS : Number.MAX_SAFE_INTEGER);
+    job.lease = store.lease(null, pager === null ? now + LEASE_MS : Number.MAX_SAFE_INTEGER);
     job.renewed = now;
     if (isPrivate === true) return yield* this.#pass(job, null);
     const base = this.#base;
     const isBaseDue = base !== null && base.period !== period;
     // Reading all items of a view would only return the chunks that are there.
-    if (machine?.isPaged === true && pager != null)
+    if (machine?.isPaged === true && pager !== null)
       return yield* this.#pass(job, isBaseDue ? null : (base?.cutter ?? null));
     const incremental = yield* this.#pass(job, base?.cutter ?? null);
     if (incremental === null || !(isBaseDue || this.#isViewDue(incremental, period))) return incremental;
     const owedFullPasses = this.#owedFullPasses;
     const full = yield* this.#pass(job, null, true);
     if (full !== null) this.#paidFullPasses = owedFullPasses;
-    if (full !== null && full.name !== incremental.name && pager != null) {
+    if (full !== null && full.name !== incremental.name && pager !== null) {
       pager.differs(job.captured.at.index, full.name);
       return null;
     }
@@ -392,7 +392,7 @@ export class Cutting {
 
   #renew(job: Job): void {
     const now = this.#deps.context.platform.clock.now();
-    if (job.over || this.#deps.pager != null || now - job.renewed < RENEW_MS) return;
+    if (job.over || this.#deps.pager !== null || now - job.renewed < RENEW_MS) return;
     job.renewed = now;
     job.lease?.renew(now + LEASE_MS);
   }

@@ -17,7 +17,6 @@ import type { GroupContext } from '../group/context.ts';
 import type { Applier } from '../machine/applier.ts';
 import type { Captured } from './capture.ts';
 import { findLostChunk } from './chunk-check.ts';
-import type { Cutting } from './cutting.ts';
 
 /** Applying waits for a checkpoint once the overlay exceeds its limit by this factor. */
 const PAUSE_FACTOR = 2;
@@ -39,7 +38,12 @@ export interface PagerDeps {
   setFull(isFull: boolean): void;
 }
 
-type PagerCutting = Pick<Cutting, 'isIdle' | 'waitsForSpace' | 'take'>;
+/** What the pager uses of the component that writes checkpoints. */
+interface PagerCutting {
+  readonly isIdle: boolean;
+  readonly waitsForSpace: boolean;
+  take(captured: Captured): void;
+}
 
 /**
  * Bounds the overlay of a paged state machine: the changes that it holds in memory because no checkpoint on disk has them yet. If the

@@ -8,14 +8,13 @@ import type { UnsavedStates } from './unsaved-states.ts';
 
 /** The dependencies of the quarantine. */
 export interface QuarantineDeps {
-  readonly context: Pick<GroupContext, 'consensus' | 'note' | 'fail'> &
-    Partial<Pick<GroupContext, 'self' | 'applied' | 'wake'>>;
+  readonly context: Pick<GroupContext, 'consensus' | 'note' | 'fail' | 'self' | 'applied' | 'wake'>;
   readonly driver: Pick<Driver, 'repair'>;
   /** Finds agreed checkpoints in log entries that cannot be applied yet. */
   readonly skipsInLog: Pick<SkipsInLog, 'newestAgreed'>;
   readonly unsaved: Pick<UnsavedStates, 'isEmpty' | 'isFailing'>;
-  /** Starts a repair from this node's own disk, and returns true; or returns false if it cannot start yet. Present with paging. */
-  readonly repairLocally?: (done: (isImpossible: boolean) => void) => boolean;
+  /** Starts a repair from this node's own disk, and returns true; or returns false if it cannot start yet. */
+  repairLocally(done: (isImpossible: boolean) => void): boolean;
   /** Stops reads, commands and leadership on this node, while replication and voting continue. Null resumes them. */
   enter(why: Distrust | null): void;
 }
@@ -125,15 +124,15 @@ export class Quarantine {
     if (unreadable.stage === 'local') return Number.POSITIVE_INFINITY;
     if (now < this.#localAt) return this.#localAt - now;
     unreadable.stage = 'local';
-    const hasBegun = this.#deps.repairLocally?.((isImpossible) => {
+    const hasBegun = this.#deps.repairLocally((isImpossible) => {
       unreadable.stage = isImpossible ? 'peers' : 'due';
       this.#next = 0;
       if (isImpossible) this.#adviseIfAlone(unreadable.why);
-      this.#deps.context.wake?.();
+      this.#deps.context.wake();
     });
-    if (hasBegun !== true) unreadable.stage = 'due';
-    else this.#localAt = now + this.#localPauseMs;
-    return hasBegun === true ? Number.POSITIVE_INFINITY : BUSY_MS;
+    if (hasBegun) this.#localAt = now + this.#localPauseMs;
+    else unreadable.stage = 'due';
+    return hasBegun ? Number.POSITIVE_INFINITY : BUSY_MS;
   }
 
   #adviseIfAlone({ at, damage }: { readonly at: Cursor; readonly damage: SmaltiError }): void {
@@ -171,8 +170,9 @@ export class Quarantine {
   }
 
   #serveIfReplayed(): void {
-    const applied = this.#deps.context.applied?.().index ?? 0;
-    if (this.#servesFrom === null || /* mark: serves-from */ applied < this.#servesFrom) return;
+    if (this.#servesFrom === null) return;
+    const applied = this.#deps.context.applied().index;
+    if (/* mark: serves-from */ applied < this.#servesFrom) return;
     this.#servesFrom = null;
     this.#deps.enter(null);
   }

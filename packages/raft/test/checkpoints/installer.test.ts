@@ -78,6 +78,8 @@ class World {
     applier: this.behind.applier,
     driver: this.driver as never,
     refusal: () => this.refusal,
+    note: () => {},
+    findSkips: (_, done) => done(null),
     installed: ({ anchor }) => {
       this.installed.push(anchor.at.index);
       this.appliedThen = this.behind.applier.at.index;

@@ -9,7 +9,15 @@ function setup(span: number, refusals: (string | null)[] = []) {
   const stops: SmaltiError[] = [];
   const entered: Cursor[] = [];
   const quarantine = new Quarantine(span, {
-    context: { consensus: BLANK, note: (_, text) => notes.push(text), fail: (error) => stops.push(error) },
+    context: {
+      consensus: BLANK,
+      note: (_, text) => notes.push(text),
+      fail: (error) => stops.push(error),
+      self: 'a' as never,
+      applied: () => cursor(0, 0),
+      wake: () => {},
+    },
+    repairLocally: () => false,
     driver: { repair: () => refusals.shift() ?? null },
     skipsInLog: { newestAgreed: null },
     unsaved: { isEmpty: true, isFailing: false },

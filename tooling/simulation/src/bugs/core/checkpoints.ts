@@ -53,8 +53,8 @@ export const CHECKPOINTS: readonly Bug[] = [
       what: 'H39: The log begins at a checkpoint before that is known to be on the disk',
       seed: 4,
       file: 'packages/raft/src/checkpoints/installer.ts',
-      find: '      yield* call<void>((done) => deps.store.commit(manifestOf(loaded), done));\n',
-      replace: '      deps.store.commit(manifestOf(loaded), () => {});\n',
+      find: '      yield* call<void>((done) => store.commit(manifest, done));\n',
+      replace: '      store.commit(manifest, () => {});\n',
     },
   }),
   ...foundBy(simulate, /^a reset keeps what follows:/, {
@@ -270,8 +270,8 @@ export const CHECKPOINTS: readonly Bug[] = [
       'group-time-left-out': {
         what: 'H18: A checkpoint has no group time',
         file: 'packages/raft/src/checkpoints/capture.ts',
-        find: '    time: entry.stamp,',
-        replace: '    time: 0,',
+        find: 'marker.format, at, entry.stamp)',
+        replace: 'marker.format, at, 0)',
       },
     },
   ),

@@ -33,7 +33,7 @@ export const MACHINE: readonly Bug[] = [
       'version-stays': {
         what: 'H43: An install leaves the machine version unchanged',
         file: 'packages/raft/src/machine/applier.ts',
-        find: '    this.version.installed(root.machine.version);\n',
+        find: '    this.version.installed(root?.machine.version ?? 1);\n',
         replace: '    void root;\n',
       },
     },
@@ -66,8 +66,8 @@ export const MACHINE: readonly Bug[] = [
       'skips-not-looked-for': {
         what: 'H47: A restarted node applies its log without looking for skips',
         file: 'packages/raft/src/machine/skips-in-log.ts',
-        find: '    this.#read(deps, Math.max(after, 1), deps.log.last.index, done);',
-        replace: '    this.#read(deps, deps.log.last.index + 0 * after, deps.log.last.index, done);',
+        find: 'readEntries(deps, Math.max(after, 1), deps.log.last.index,',
+        replace: 'readEntries(deps, deps.log.last.index, deps.log.last.index,',
       },
     },
   ),
