@@ -68,7 +68,7 @@ interface Call {
   sequence: number;
   appliedAt: number;
   /** For a resent read: the writes that were called after the read, and whose effects the read must not see. */
-  rivals: readonly Call[] | null;
+  readonly rivals: Call[];
 }
 
 class Lane {
@@ -176,7 +176,7 @@ export class Calls {
         isSettled: false,
         sequence: 0,
         appliedAt: Number.POSITIVE_INFINITY,
-        rivals: null,
+        rivals: [],
       };
       if (link.ended.aborted) throw endError(link.ended.reason, call);
       if (signal?.aborted) throw abortError(call);
@@ -213,20 +213,12 @@ export class Calls {
 
   disconnected(): void {
     this.#opening = 0;
-    const later: Call[] = [];
     for (const call of [...this.#sent.values()].reverse()) {
-      const { kind, operation } = call.spec;
-      if (kind === 'write') later.push(call);
+      const { kind } = call.spec;
+      if (kind === 'write') this.#addRival(call);
       else if (call.isSettled || kind === 'page' || kind === 'publish') {
         this.#fail(call, kind === 'publish' ? lostMessage() : lostPages());
         this.#settle(call);
-      } else if (kind === 'strong') {
-        call.rivals = [
-          ...(call.rivals ?? []),
-          ...later.filter(({ spec }) =>
-            mayChange(spec.operation as KvCommand | null, operation as KvQuery | null),
-          ),
-        ];
       }
     }
     for (const call of this.#open.values()) if (call.spec.kind === 'page') this.#fail(call, lostPages());
@@ -243,7 +235,7 @@ export class Calls {
     if (call === undefined) return false;
     if (failure?.code === 'SESSION_UNKNOWN') this.#loseSession(failure.message);
     if (failure != null) {
-      this.#fail(call, errorOf(failure));
+      this.#failByNode(call, errorOf(failure));
     } else if (answer != null) {
       call.appliedAt = answer.index;
       if (call.isSettled) call.spec.orphaned?.(id, answer);
@@ -342,7 +334,7 @@ export class Calls {
   #loseSession(message: string): never {
     for (const call of this.#sent.values()) {
       if (call.spec.kind !== 'write') continue;
-      this.#fail(call, new SmaltiError('SESSION_UNKNOWN', message, { outcome: 'unknown' }));
+      this.#failByNode(call, new SmaltiError('SESSION_UNKNOWN', message, { outcome: 'unknown' }));
       this.#settle(call);
     }
     this.#session = null;
@@ -384,12 +376,12 @@ export class Calls {
       spec.orphaned?.(id, answer);
       return true;
     }
-    const isUncertain = rivals?.some(({ state }) => state !== 'settled') === true;
+    const isUncertain = rivals.some(({ state }) => state !== 'settled');
     if (!isLate && (isUncertain || (spec.kind !== 'renewal' && !this.#deps.isMirrored(answer.index))))
       return false;
-    if (isUncertain || rivals?.some(({ appliedAt }) => appliedAt <= answer.index)) {
+    if (isUncertain || rivals.some(({ appliedAt }) => appliedAt <= answer.index)) {
       const text =
-        'the connection was lost, and a later write of this client was applied before the read could be repeated; read again';
+        'the connection was lost, and a later write of this client may have overtaken the read; read again';
       this.#fail(call, new SmaltiError('OVERTAKEN', text, { retryable: true }));
       spec.orphaned?.(id, answer);
       return true;
@@ -420,8 +412,29 @@ export class Calls {
     this.#fail(call, new SmaltiError(code, text, { outcome, retryable: outcome !== 'unknown', details }));
   }
 
+  /** Makes a write a rival of the earlier reads that are still unanswered and that it may change. */
+  #addRival(write: Call): void {
+    for (const read of this.#sent.values()) {
+      if (read === write) return;
+      const { kind, operation } = read.spec;
+      if (
+        kind === 'strong' &&
+        mayChange(write.spec.operation as KvCommand | null, operation as KvQuery | null)
+      )
+        read.rivals.push(write);
+    }
+  }
+
+  /** An earlier read that has no answer yet will be repeated, and may then see a write whose outcome is unknown. */
+  #failByNode(call: Call, error: SmaltiError): void {
+    if (error.outcome === 'unknown' && call.spec.kind === 'write') {
+      call.appliedAt = 0;
+      this.#addRival(call);
+    }
+    this.#fail(call, error);
+  }
+
   #fail(call: Call, error: SmaltiError): void {
-    if (error.outcome === 'unknown') call.appliedAt = 0;
     if (call.isSettled) return;
     this.#markSettled(call);
     call.reject(error);

@@ -127,6 +127,37 @@ it('fails a repeated read if a later write to its key has an unknown outcome', a
   expect(await ends).toEqual(['OVERTAKEN none', 'SESSION_UNKNOWN unknown']);
 });
 
+it('fails a repeated read if the client session ends before the connection does', async () => {
+  const nodes = new ScriptedNodes();
+  await nodes.open();
+  const answer = { results: [kvResults.encode({ kind: 'value', value: null })], index: 5 };
+  const failure = failureOf(new SmaltiError('SESSION_UNKNOWN', 'evicted', { outcome: 'unknown' }));
+  let reads = 0;
+  const { respond } = nodes;
+  nodes.respond = (request) => {
+    if (request.read != null) return ++reads > 1 ? { answer } : undefined;
+    return request.write != null ? { failure } : respond(request);
+  };
+  const cell = nodes.client.cell('read');
+  const ends = Promise.all([endOf(cell.get()), endOf(cell.set(1))]);
+  await advance(5_000);
+  expect(await ends).toEqual(['OVERTAKEN none', 'SESSION_UNKNOWN unknown']);
+});
+
+it('answers a repeated read if a later write has timed out, and was never applied', async () => {
+  const nodes = new ScriptedNodes();
+  await nodes.open();
+  const cell = nodes.client.cell('read');
+  const ends = Promise.all([endOf(cell.get()), endOf(cell.set(1, { timeoutMs: 5 }))]);
+  await advance(10);
+  nodes.disconnect();
+  const answer = { results: [kvResults.encode({ kind: 'value', value: null })], index: 5 };
+  const failure = failureOf(new SmaltiError('OVERTAKEN', 'filled', { outcome: 'not-applied' }));
+  nodes.respond = ({ read, write }) => (write != null ? { failure } : read != null ? { answer } : undefined);
+  await advance(5_000);
+  expect(await ends).toEqual(['done', 'UNKNOWN_OUTCOME unknown']);
+});
+
 it('fails each write of a client that is denied a client session', async () => {
   const nodes = new ScriptedNodes();
   nodes.respond = () => ({ failure: failureOf(new SmaltiError('DENIED', 'the ticket grants no writes')) });

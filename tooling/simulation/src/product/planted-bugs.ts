@@ -409,7 +409,7 @@ export const BUGS: readonly Bug[] = [
       'resent-in-a-new-session': {
         what: 'The writes of an evicted session are sent again in a new one',
         file: CALLS,
-        find: "      this.#fail(call, new SmaltiError('SESSION_UNKNOWN', message, { outcome: 'unknown' }));\n",
+        find: "      this.#failByNode(call, new SmaltiError('SESSION_UNKNOWN', message, { outcome: 'unknown' }));\n",
         replace: '      call.lane.waiting.add(call);\n',
       },
       'new-number-on-resend': {
@@ -475,8 +475,8 @@ export const BUGS: readonly Bug[] = [
         what: 'A write that was given up is not resent as a fill, so its number stays unused',
         seed: 3,
         file: CALLS,
-        find: "if (kind === 'write') later.push(call);",
-        replace: "if (kind === 'write' && !call.isSettled) later.push(call);",
+        find: "if (kind === 'write') this.#addRival(call);",
+        replace: "if (kind === 'write' && !call.isSettled) this.#addRival(call);",
       },
     },
   ),
