@@ -17,14 +17,14 @@ export class LimitedWarnings {
   }
 
   /** Returns a logger that limits each text of its warnings for each `peer` field, and passes all lines to `logger`. */
-  limit(owner: string, logger: Logger): Logger {
+  limit(owner: string, logger: Logger, peer?: unknown): Logger {
     return {
       debug: (text, fields) => logger.debug(text, fields),
       info: (text, fields) => logger.info(text, fields),
       warn: (text, fields) =>
-        this.warn(`${owner} logs ${text} ${String(fields?.peer)}`, text, fields, logger),
+        this.warn(`${owner} logs ${text} ${String(fields?.peer ?? peer)}`, text, fields, logger),
       error: (text, fields) => logger.error(text, fields),
-      with: (fields) => this.limit(owner, logger.with(fields)),
+      with: (fields) => this.limit(owner, logger.with(fields), fields.peer ?? peer),
     };
   }
 

@@ -1,5 +1,5 @@
-import type { Clock, Logger } from '@smalti/core';
-import { expect, it } from 'vitest';
+import { type Clock, type Logger, silentLogger } from '@smalti/core';
+import { expect, it, vi } from 'vitest';
 import { LimitedWarnings } from '../../src/catch-up/limited-warnings.ts';
 
 it('a repeated warning is logged at most every ten seconds, with the number suppressed', () => {
@@ -17,4 +17,15 @@ it('a repeated warning is logged at most every ten seconds, with the number supp
   at(10_000, 'late');
   at(20_000, 'late');
   expect(reported).toEqual(['late', 'lost', 'late (repeated 2 times since the last warning)', 'late']);
+});
+
+it("limits a strategy's warning for each peer, whether the line or the logger names it", () => {
+  const warn = vi.fn();
+  const logger: Logger = { ...silentLogger, warn, with: () => logger };
+  const limited = new LimitedWarnings({ now: () => 0 } as Partial<Clock> as Clock, logger).limit('a', logger);
+  for (const peer of ['n1', 'n2', 'n1']) {
+    limited.warn('late', { peer });
+    limited.with({ peer }).warn('lost');
+  }
+  expect(warn.mock.calls.map(([text]) => text)).toEqual(['late', 'lost', 'late', 'lost']);
 });
