@@ -198,7 +198,8 @@ export interface Snapshot {
   /**
    * With paging, the runtime calls this at most once, when the snapshot's items are on disk. `view` has the same items, and the state
    * machine must release it. The machine can now drop the changes up to this snapshot from memory, but must keep later ones. A snapshot
-   * may be released without this call. An error stops applying on this node.
+   * may be released without this call, which never comes after an install or after that of a later snapshot. An error stops applying on
+   * this node.
    *
    * If `openSnapshot` has returned null, the runtime calls this on the result of `emptySnapshot`, right after `installSnapshot`.
    */
@@ -258,7 +259,10 @@ export interface SnapshotStateMachine<Command, Query, Result> extends StateMachi
    * checkpoint when it exceeds the limit.
    */
   readonly overlayBytes?: number;
-  /** True if the state outlasts the process, so that a replay without paging would apply commands twice. A node without paging refuses to start. */
+  /**
+   * True if the state outlasts the process, so that a replay without paging would apply commands twice. A node without paging refuses to
+   * start. If the items of such a machine's snapshot throw, or are invalid, its state is rebuilt from a checkpoint.
+   */
   readonly needsPaging?: boolean;
 }
 

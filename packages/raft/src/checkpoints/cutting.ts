@@ -24,7 +24,7 @@ export interface CuttingDeps {
   /** Null without paging. */
   readonly pager: Pick<
     Pager,
-    'damage' | 'isWaiting' | 'stored' | 'failed' | 'lost' | 'checkAll' | 'differs'
+    'damage' | 'isWaiting' | 'stored' | 'failed' | 'lost' | 'checkAll' | 'differs' | 'rebuildsAfter'
   > | null;
   /** A cap on the bytes of state that are read per second. */
   readonly bytesPerSecond: number;
@@ -213,6 +213,7 @@ export class Cutting {
 
   #failed({ captured }: Job, error: SmaltiError): void {
     if (error.code === 'STORAGE_CLOSED' || error.code === 'STORAGE_FAILED') return;
+    if (this.#deps.pager?.rebuildsAfter(captured.at.index, error) === true) return;
     if (captured.isPrivate === true) this.#deps.pager?.failed(error.message);
     else this.#deps.gaveUp(captured.at, error.message);
   }
@@ -311,7 +312,7 @@ export class Cutting {
     const full = yield* this.#pass(job, null, true);
     if (full !== null) this.#paidFullPasses = owedFullPasses;
     if (full !== null && full.name !== incremental.name && pager !== null) {
-      pager.differs(job.captured.at.index, full.name);
+      pager.differs(job.captured.at.index);
       return null;
     }
     if (full !== null && full.name !== incremental.name) {

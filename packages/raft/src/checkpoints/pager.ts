@@ -30,7 +30,7 @@ export interface PagerDeps {
   readonly context: Pick<GroupContext, 'platform' | 'consensus' | 'note' | 'wake'>;
   readonly paging: Paging;
   readonly store: SnapshotStore;
-  readonly machine: Pick<AnyCheckedMachine, 'descriptor' | 'overlayBytes'>;
+  readonly machine: Pick<AnyCheckedMachine, 'descriptor' | 'overlayBytes' | 'needsPaging'>;
   readonly applier: Pick<Applier, 'at' | 'paused' | 'stopped' | 'advance' | 'fail'>;
   /** Takes a snapshot of the state machine at the applied index, for a private checkpoint. @throws any error from the machine. */
   capture(): Captured;
@@ -60,6 +60,8 @@ export class Pager {
   #isMarkerUnused = false;
   /** The marker at which the machine's items last differed from its spans. */
   #differedAt: Index | null = null;
+  /** The index of the newest snapshot that the machine knows to be stored. */
+  #storedAt = 0;
   #hasWarnedOfSoleVoter = false;
   /** Identifies the running check of all chunks, or is null. */
   #check: object | null = null;
@@ -94,13 +96,23 @@ export class Pager {
    * Handles a full pass whose root differs from that of the spans. The machine's own data is then not what its views and its overlay say,
    * so it is rebuilt. If that gives the same difference again, the machine has a bug.
    */
-  differs(at: Index, root: PartName): void {
+  differs(at: Index, cause?: Error): void {
     const { applier, paging, machine } = this.#deps;
-    const text = `the items of ${machine.descriptor.name} at ${at} are not what the spans of its snapshot declare`;
+    const detail = cause === undefined ? '' : ` (${cause.message})`;
+    const message = `the items of ${machine.descriptor.name} at ${at} are not what the spans of its snapshot declare${detail}`;
     if (this.#differedAt === at)
-      applier.fail(new SmaltiError('MACHINE_FAILED', `${text}: record every write in its PagedStore`));
-    else paging.views.report(new DamagedPart(root, text));
+      applier.fail(new SmaltiError('MACHINE_FAILED', `${message}: record every write in its PagedStore`));
+    // No chunk is at fault, so the message names none.
+    else paging.views.report(Object.assign(new DamagedPart('' as PartName, message, cause), { message }));
     this.#differedAt = at;
+  }
+
+  /** Handles a snapshot whose items cannot be cut. Returns true if they come from the machine's own database, which is then rebuilt. */
+  rebuildsAfter(at: Index, error: SmaltiError): boolean {
+    if (!this.#deps.machine.needsPaging || error.code !== 'MACHINE_FAILED' || this.damage !== null)
+      return false;
+    this.differs(at, error);
+    return true;
   }
 
   /** The applier asks before each entry. After a refusal, the pager resumes it. */
@@ -121,6 +133,9 @@ export class Pager {
     const { applier, paging, machine } = this.#deps;
     // During an install, the machine has already been told what it will change.
     if (this.damage !== null || /* mark: no-stored-in-install */ applier.paused || applier.stopped) return;
+    // A replay can pass a stored checkpoint while an earlier cut still runs. A database that went back to that cut would lack writes.
+    if (captured.at.index < this.#storedAt) return;
+    this.#storedAt = captured.at.index;
     const before = this.#overlayBytes();
     try {
       captured.machine?.stored?.(paging.views.open(checkpoint));
@@ -175,6 +190,7 @@ export class Pager {
   /** Forgets what was known of a state that is being replaced. */
   reset(): void {
     this.#check = null;
+    this.#storedAt = 0;
     this.#isMarkerUnused = false;
   }
 

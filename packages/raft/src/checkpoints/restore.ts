@@ -121,9 +121,12 @@ function* restoreSteps(deps: RestoreDeps): Steps<Restored> {
  */
 function* loadOrMend(deps: RestoreDeps, anchor: Anchor): Steps<Loaded> {
   const load = (): Steps<Loaded> => loadSteps(readerOf(deps, anchor), anchor, deps.machine, deps);
+  const earlierDamage = deps.views?.damage;
   try {
     return yield* load();
   } catch (error) {
+    // `changesSince` may have met a damaged chunk of another checkpoint. From now on it returns null, so this one alone is read.
+    if (isDamage(error) && deps.views?.damage !== earlierDamage) return yield* load();
     if (!isDamage(error) || !(yield* repairGenesisChunk(deps, anchor, error.details.part))) throw error;
     deps.note(`${error.message}; restoring the missing chunks from other sources`);
   }

@@ -1,0 +1,22 @@
+import { cursor, type StoredCheckpoint } from '@smalti/core';
+import { expect, it } from 'vitest';
+import type { Captured } from '../../src/checkpoints/capture.ts';
+import { Pager, type PagerDeps } from '../../src/checkpoints/pager.ts';
+
+it('never calls stored on a snapshot that is older than a stored one of the same state', () => {
+  const deps = {
+    paging: { views: { damage: null, open: () => ({}) } },
+    machine: { overlayBytes: 0 },
+    applier: {},
+  };
+  const pager = new Pager(deps as unknown as PagerDeps, () => expect.unreachable());
+  const told: number[] = [];
+  const store = (index: number) => {
+    const captured = { at: cursor(1, index), machine: { length: 0, stored: () => told.push(index) } };
+    pager.stored(captured as unknown as Captured, {} as StoredCheckpoint);
+  };
+  for (const index of [20, 10, 20, 30]) store(index);
+  pager.reset();
+  store(10);
+  expect(told).toEqual([20, 20, 30, 10]);
+});
