@@ -8,7 +8,7 @@ import type { SimRandom } from '@smalti/simulator';
  * - `batches`: it has `applyBatch`;
  * - `group-commit`: it has `beginBatch` or `endBatch`;
  * - `time`: it has `tick` or `nextDeadline`;
- * - `snapshot`: it is a `SnapshotStateMachine`;
+ * - `snapshot`: it is a `SnapshotStateMachine`. If it has `openSnapshot`, it is also tested with paging;
  * - `versions`: it supports more than one version, and is compared with `older`.
  */
 export type StateMachineAbility = 'rejects' | 'batches' | 'group-commit' | 'time' | 'snapshot' | 'versions';

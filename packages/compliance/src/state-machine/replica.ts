@@ -1,21 +1,27 @@
 import {
+  CheckedMachine,
   decodeTrusted,
   isSnapshotStateMachine,
+  itemSource,
   PluginMismatch,
   RejectCommand,
   type Snapshot,
   type SnapshotItem,
   type SnapshotStateMachine,
   type StateMachine,
+  type StoredCheckpoint,
   toHex,
   versionsOf,
 } from '@smalti/core';
 import { SimRandom } from '@smalti/simulator';
 import { ComplianceError, check } from '../suite/expect.ts';
+import { Checkpoints, isOpen } from './checkpoints.ts';
 import type { StateMachineFactory } from './factory.ts';
 import type { Step } from './history.ts';
 
 const QUERIES = 100;
+/** A cache that holds all chunks of a test. */
+export const CACHE_BYTES = 1 << 24;
 
 /** A callback that receives a step's command and result after it is applied. */
 export type Afterwards = (command: unknown, result: unknown) => void;
@@ -28,11 +34,25 @@ export class Replica<C, Q, R> {
   /** The number of rejected commands. */
   rejected = 0;
   readonly #factory: StateMachineFactory<C, Q, R>;
+  /** Null without paging. */
+  readonly #checkpoints: Checkpoints | null = null;
 
-  constructor(factory: StateMachineFactory<C, Q, R>) {
+  /** @param cacheBytes switches paging on. A state machine with `needsPaging` always has it. */
+  constructor(factory: StateMachineFactory<C, Q, R>, cacheBytes?: number) {
+    const machine = CheckedMachine.of(factory.create());
     this.#factory = factory;
-    this.machine = factory.create();
-    this.version = versionsOf(this.machine).oldest;
+    this.machine = machine;
+    this.version = versionsOf(machine).oldest;
+    if (cacheBytes === undefined && !machine.needsPaging) return;
+    this.#checkpoints = new Checkpoints(cacheBytes ?? CACHE_BYTES);
+    machine.views = this.#checkpoints.views;
+    this.open(null, this.version);
+  }
+
+  /** The checkpoints of a replica with paging. */
+  get checkpoints(): Checkpoints {
+    check(this.#checkpoints !== null, 'the replica has no paging');
+    return this.#checkpoints;
   }
 
   /** Applies steps one by one, and returns each outcome as text. */
@@ -85,11 +105,45 @@ export class Replica<C, Q, R> {
     return this.snapshots.createSnapshot(this.version);
   }
 
-  /** Installs a snapshot that was taken at `version`, and releases it, as the runtime does. */
-  install(snapshot: Snapshot, version: number): void {
+  /** Replaces the state with the items of a snapshot that was taken at `version`, as a lagging node does. */
+  install(given: readonly SnapshotItem[], version: number, random: SimRandom): void {
+    const items = [...given].sort((a, b) => compareKeys(a.key, b.key));
+    if (this.#checkpoints !== null) {
+      this.open(this.#checkpoints.cut(itemSource(items)), version);
+      return;
+    }
+    const snapshot = this.#appended(items, version, () => 1 + random.below(5));
     this.snapshots.installSnapshot(snapshot);
     snapshot.release();
     this.version = version;
+  }
+
+  /** Replaces the state with a checkpoint, or with the initial state, as a node with paging does. */
+  open(checkpoint: StoredCheckpoint | null, version: number, isRepair = false): void {
+    const { snapshots, checkpoints } = this;
+    check(snapshots.openSnapshot !== undefined, 'it has needsPaging, but no openSnapshot');
+    const view = checkpoints.open(checkpoint, isRepair);
+    const opened = snapshots.openSnapshot(view, version);
+    check(opened !== null || isOpen(view), 'openSnapshot returned null, but released the view');
+    const snapshot = opened ?? this.#appended(view.items(0, view.length), version, () => 3);
+    try {
+      checkpoints.views.repair(view, () => {
+        snapshots.installSnapshot(snapshot);
+        if (opened === null) snapshot.stored?.(view);
+      });
+    } finally {
+      snapshot.release();
+    }
+    this.version = version;
+  }
+
+  /** Writes a checkpoint of a snapshot, passes its view to `stored`, and releases the snapshot. */
+  store(snapshot = this.capture()): StoredCheckpoint {
+    CheckedMachine.of(this.machine).finishBatch();
+    const checkpoint = this.checkpoints.cut(snapshot);
+    snapshot.stored?.(this.checkpoints.open(checkpoint));
+    snapshot.release();
+    return checkpoint;
   }
 
   /** Returns the state machine, after checking that it supports snapshots. */
@@ -100,6 +154,16 @@ export class Replica<C, Q, R> {
       'it declares `snapshot`, but has no createSnapshot and installSnapshot',
     );
     return machine;
+  }
+
+  #appended(items: readonly SnapshotItem[], version: number, count: () => number): Snapshot {
+    const snapshot = this.snapshots.emptySnapshot(version);
+    for (let at = 0; at < items.length; ) {
+      const next = items.slice(at, at + count());
+      snapshot.append(next);
+      at += next.length;
+    }
+    return snapshot;
   }
 
   #ask(query: Q): string {
@@ -171,4 +235,10 @@ export function itemsOf(snapshot: Snapshot): readonly SnapshotItem[] {
 
 export function showItem({ key, value }: SnapshotItem): string {
   return `${toHex(key)}=${toHex(value)}`;
+}
+
+/** Compares as unsigned bytes. */
+export function compareKeys(a: Uint8Array, b: Uint8Array): number {
+  const at = a.findIndex((byte, i) => byte !== b[i]);
+  return at === -1 ? a.length - b.length : (a[at] ?? 0) - (b[at] ?? -1);
 }

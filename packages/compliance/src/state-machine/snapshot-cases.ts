@@ -1,9 +1,9 @@
-import type { Snapshot, SnapshotItem, SnapshotSpan } from '@smalti/core';
+import type { Snapshot, SnapshotSpan } from '@smalti/core';
 import { SimRandom } from '@smalti/simulator';
 import { check, same } from '../suite/expect.ts';
 import type { AnyMachineFactory, MachineCase } from './case-list.ts';
 import { historyOf } from './history.ts';
-import { itemsOf, Replica, showItem } from './replica.ts';
+import { compareKeys, itemsOf, Replica, showItem } from './replica.ts';
 
 const LENGTH = 200;
 
@@ -15,29 +15,6 @@ function replicaAfter(
   const replica = new Replica<unknown, unknown, unknown>(factory);
   replica.run(historyOf(factory, seed, length));
   return replica;
-}
-
-/** Compares as unsigned bytes. */
-function compare(a: Uint8Array, b: Uint8Array): number {
-  const at = a.findIndex((byte, i) => byte !== b[i]);
-  return at === -1 ? a.length - b.length : (a[at] ?? 0) - (b[at] ?? -1);
-}
-
-/** Builds a snapshot the way a lagging node builds one: from items in canonical order, a few at a time. */
-export function built(
-  { snapshots }: Replica<unknown, unknown, unknown>,
-  version: number,
-  given: readonly SnapshotItem[],
-  random: SimRandom,
-): Snapshot {
-  const items = [...given].sort((a, b) => compare(a.key, b.key));
-  const snapshot = snapshots.emptySnapshot(version);
-  for (let at = 0; at < items.length; ) {
-    const next = items.slice(at, at + 1 + random.below(5));
-    snapshot.append(next);
-    at += next.length;
-  }
-  return snapshot;
 }
 
 /** Cases for state machines that support snapshots. */
@@ -52,7 +29,10 @@ export const snapshotCases: readonly MachineCase[] = [
       for (const [i, item] of items.entries()) {
         const before = items[i - 1];
         if (before === undefined) continue;
-        check(compare(before.key, item.key) < 0, `item ${showItem(item)} comes after ${showItem(before)}`);
+        check(
+          compareKeys(before.key, item.key) < 0,
+          `item ${showItem(item)} comes after ${showItem(before)}`,
+        );
       }
     },
   },
@@ -130,7 +110,7 @@ export const snapshotCases: readonly MachineCase[] = [
       // Start from a different state, which the install must replace completely.
       const copy = replicaAfter(factory, seed + 1000);
       const { version } = original;
-      copy.install(built(copy, version, items, new SimRandom(`install ${seed}`)), version);
+      copy.install(items, version, new SimRandom(`install ${seed}`));
       same(copy.items().map(showItem), items.map(showItem), 'the items after an install');
       same(copy.render(seed), original.render(seed), 'the state after an install');
       const rest = steps.slice(LENGTH);
@@ -153,7 +133,7 @@ export const snapshotCases: readonly MachineCase[] = [
         const joiner = new Replica<unknown, unknown, unknown>(factory);
         const random = new SimRandom(`canonical ${seed} ${i}`);
         const { version } = original;
-        joiner.install(built(joiner, version, original.items(), random), version);
+        joiner.install(original.items(), version, random);
         joined.push(joiner);
         const items = original.items().map(showItem);
         for (const [n, replica] of joined.entries()) {
@@ -173,13 +153,16 @@ export const snapshotCases: readonly MachineCase[] = [
     run(factory) {
       const fresh = new Replica<unknown, unknown, unknown>(factory);
       const { snapshots, version } = fresh;
-      const empty = snapshots.emptySnapshot(version);
-      same([empty.length, empty.items(0, 0).length], [0, 0], 'the length of an empty snapshot');
+      // With paging, the runtime calls emptySnapshot only after openSnapshot has returned null.
+      if (snapshots.needsPaging !== true) {
+        const empty = snapshots.emptySnapshot(version);
+        same([empty.length, empty.items(0, 0).length], [0, 0], 'the length of an empty snapshot');
+        empty.release();
+      }
       const used = replicaAfter(factory, 1);
       check(used.items().length > 0, 'after many commands its snapshot is empty');
-      used.install(empty, version);
       const other = new Replica<unknown, unknown, unknown>(factory);
-      other.install(other.snapshots.emptySnapshot(version), version);
+      for (const replica of [used, other]) replica.install([], version, new SimRandom('empty'));
       same(used.render(1), other.render(1), 'the state after installing an empty snapshot');
     },
   },

@@ -4,6 +4,7 @@ import { ComplianceError } from '../suite/expect.ts';
 import type { SuiteCase } from '../suite/suite-case.ts';
 import type { AnyMachineFactory, MachineCase } from './case-list.ts';
 import type { StateMachineAbility, StateMachineFactory } from './factory.ts';
+import { pagingCases } from './paging-cases.ts';
 import { plainCases } from './plain-cases.ts';
 import { snapshotCases } from './snapshot-cases.ts';
 import { versionCases } from './version-cases.ts';
@@ -46,7 +47,7 @@ export function stateMachineSuite<Command, Query, Result>(
   const { seeds = 10, firstSeed = 1 } = options;
   return [
     abilityCase('state-machine', factory.abilities, ABILITIES),
-    ...[...plainCases, ...snapshotCases, ...versionCases].map((each) => ({
+    ...[...plainCases, ...snapshotCases, ...pagingCases, ...versionCases].map((each) => ({
       id: `state-machine/${each.id}`,
       title: each.title,
       requires: each.requires ?? [],

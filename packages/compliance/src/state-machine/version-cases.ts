@@ -4,7 +4,6 @@ import { check, same } from '../suite/expect.ts';
 import type { AnyMachineFactory, MachineCase } from './case-list.ts';
 import { historyOf, type Step } from './history.ts';
 import { Replica, showItem } from './replica.ts';
-import { built } from './snapshot-cases.ts';
 
 const LENGTH = 200;
 
@@ -85,7 +84,7 @@ export const versionCases: readonly MachineCase[] = [
       old.run(half);
       long.run(half);
       const random = new SimRandom(`take over ${seed}`);
-      joiner.install(built(joiner, old.version, old.items(), random), old.version);
+      joiner.install(old.items(), old.version, random);
       const rest = raised(steps.slice(LENGTH / 2), versionsOf(long.machine).newest);
       same(joiner.run(rest), long.run(rest), 'the outcomes of entries after the newest version is activated');
       same(joiner.items().map(showItem), long.items().map(showItem), 'the items after those entries');

@@ -1,0 +1,77 @@
+import {
+  CheckpointCutter,
+  type CheckpointView,
+  CheckpointViews,
+  cursor,
+  type ItemSource,
+  type Manifest,
+  type PartName,
+  StateSection,
+  type StoredCheckpoint,
+  toClusterId,
+  toGroupId,
+} from '@smalti/core';
+import { simHasher } from '@smalti/simulator';
+
+/** The chunks are as small as possible, so that even a small state has several. */
+const HEADER = {
+  format: { version: 1, minBytes: 256, targetBytes: 300, maxBytes: 400 },
+  cluster: toClusterId('c3'.repeat(16)),
+  group: toGroupId('5a'.repeat(32)),
+  anchor: cursor(1, 1),
+  time: 0,
+  machine: { signature: 'compliance', version: 1 },
+  configuration: new Uint8Array(0),
+};
+
+/** The checkpoints of one paged replica, with the runtime's own cutter and views. Equal items give equal roots. */
+export class Checkpoints {
+  readonly views: CheckpointViews;
+  /** While this is true, no chunk can be read. */
+  isUnreadable = false;
+  readonly #parts = new Map<PartName, Uint8Array>();
+  readonly #opened: CheckpointView[] = [];
+  readonly #manifests: Manifest[] = [];
+
+  constructor(cacheBytes: number) {
+    const store = {
+      getNow: (name: PartName) => (this.isUnreadable ? null : (this.#parts.get(name) ?? null)),
+      lease: (root: PartName | null) => ({ root, renew() {}, release() {} }),
+      manifests: () => this.#manifests,
+    };
+    this.views = new CheckpointViews({ store, hasher: simHasher, cacheBytes });
+  }
+
+  /** The number of views that have not been released. */
+  get openViews(): number {
+    return this.#opened.filter(isOpen).length;
+  }
+
+  /** Stores the items. Those in the spans of a view are not read. */
+  cut(source: ItemSource): StoredCheckpoint {
+    const sections = new Map([[StateSection.machine, source]]);
+    const cutter = new CheckpointCutter({ header: HEADER, sections, hasher: simHasher });
+    while (cutter.result === null)
+      for (const { name, bytes } of cutter.step(4096)) this.#parts.set(name, bytes);
+    const { name: root, bytes } = cutter.result;
+    this.#manifests.push({ anchor: HEADER.anchor, root, format: 1, bytes, agreed: true });
+    return cutter.result;
+  }
+
+  /** @param isRepair true if `changesSince` must return null. */
+  open(checkpoint: StoredCheckpoint | null, isRepair = false): CheckpointView {
+    const view = this.views.open(checkpoint, isRepair);
+    this.#opened.push(view);
+    return view;
+  }
+}
+
+/** Returns false if the view was released. */
+export function isOpen(view: CheckpointView): boolean {
+  try {
+    view.items(0, 0);
+    return true;
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,243 @@
+import { itemSource, type Snapshot, type StoredCheckpoint } from '@smalti/core';
+import { SimRandom } from '@smalti/simulator';
+import { check, same } from '../suite/expect.ts';
+import type { AnyMachineFactory, MachineCase } from './case-list.ts';
+import { historyOf, type Step } from './history.ts';
+import { CACHE_BYTES, itemsOf, Replica, showItem } from './replica.ts';
+
+const LENGTH = 120;
+/** Runs of steps are short, so that they leave some keys untouched even if the factory has few. */
+const MAX_RUN_STEPS = 8;
+
+type AnyReplica = Replica<unknown, unknown, unknown>;
+
+/** A position in the history, with the checkpoint that a healthy peer would have there. */
+interface Point {
+  readonly checkpoint: StoredCheckpoint;
+  readonly at: number;
+  readonly version: number;
+}
+
+/** A replica with paging, and the correct behaviour at each point of its history. That comes from a replica that reads no checkpoint. */
+class Trial {
+  readonly replica: AnyReplica;
+  readonly random: SimRandom;
+  readonly #factory: AnyMachineFactory;
+  readonly #seed: number;
+  readonly #steps: readonly Step[];
+  #model: AnyReplica;
+  #at = 0;
+
+  constructor(factory: AnyMachineFactory, seed: number, cacheBytes: number) {
+    this.replica = new Replica(factory, cacheBytes);
+    this.random = new SimRandom(`paging ${seed}`);
+    this.#factory = factory;
+    this.#seed = seed;
+    this.#steps = historyOf(factory, seed, LENGTH);
+    this.#model = new Replica(factory);
+  }
+
+  get isOver(): boolean {
+    return this.#at === LENGTH;
+  }
+
+  /** The correct items now. */
+  get items(): string[] {
+    return this.#model.items().map(showItem);
+  }
+
+  /** Advances the history by a few steps that the replica does not apply, and returns them with their outcomes. */
+  skip(): { readonly steps: readonly Step[]; readonly outcomes: readonly string[] } {
+    const steps = this.#steps.slice(this.#at, this.#at + 1 + this.random.below(MAX_RUN_STEPS));
+    this.#at += steps.length;
+    return { steps, outcomes: this.#model.run(steps) };
+  }
+
+  /** Applies a few steps. */
+  run(): void {
+    const { steps, outcomes } = this.skip();
+    same(this.replica.run(steps), outcomes, `with paging, the outcomes of the entries up to ${this.#at}`);
+  }
+
+  /** Puts the correct checkpoint of this position into the replica's store. */
+  point(): Point {
+    const checkpoint = this.replica.checkpoints.cut(itemSource(this.#model.items()));
+    return { checkpoint, at: this.#at, version: this.#model.version };
+  }
+
+  /** Installs a checkpoint, and continues the history from there. */
+  install({ checkpoint, at, version }: Point, isRepair = false): void {
+    this.replica.open(checkpoint, version, isRepair);
+    if (at !== this.#at) {
+      this.#model = new Replica(this.#factory);
+      this.#model.run(this.#steps.slice(0, at));
+      this.#at = at;
+    }
+    this.compare(`an install of the checkpoint at ${at}`);
+  }
+
+  compare(after: string): void {
+    same(this.replica.render(this.#seed), this.#model.render(this.#seed), `the state after ${after}`);
+  }
+}
+
+/** Returns a case that does nothing for a state machine without `openSnapshot`. It declares no ability, so that older factories stay valid. */
+function pagingCase(
+  id: string,
+  title: string,
+  run: (trial: Trial) => void,
+  caches = [CACHE_BYTES],
+): MachineCase {
+  return {
+    id: `paging-${id}`,
+    title: `${title}, if it has openSnapshot`,
+    requires: ['snapshot'],
+    seeded: true,
+    run(factory, seed) {
+      if (new Replica(factory).snapshots.openSnapshot === undefined) return;
+      for (const cacheBytes of caches) run(new Trial(factory, seed, cacheBytes));
+    },
+  };
+}
+
+/** Cases for state machines that read their checkpoint through a view. */
+export const pagingCases: readonly MachineCase[] = [
+  pagingCase('open', 'changes nothing in openSnapshot, and equals the view after the install', (trial) => {
+    const { replica } = trial;
+    for (let round = 0; round < 4; round++) {
+      trial.run();
+      const before = replica.render(0);
+      trial.skip();
+      const point = trial.point();
+      // The runtime may refuse an install after it has opened the view.
+      const view = replica.checkpoints.open(point.checkpoint);
+      replica.snapshots.openSnapshot?.(view, point.version)?.release();
+      view.release();
+      same(replica.render(0), before, 'the state after openSnapshot without an install');
+      trial.install(point);
+    }
+  }),
+  pagingCase(
+    'spans',
+    'gives the root of a full cut through its spans, with and without a cache',
+    (trial) => {
+      while (!trial.isOver) {
+        trial.run();
+        same(
+          trial.replica.store().name,
+          trial.point().checkpoint.name,
+          'the root of a cut through the spans',
+        );
+      }
+    },
+    [CACHE_BYTES, 0],
+  ),
+  pagingCase('stored', 'keeps the changes after a snapshot when that snapshot is stored', (trial) => {
+    for (let round = 0; round < 6; round++) {
+      trial.run();
+      const snapshot = trial.replica.capture();
+      trial.run();
+      trial.replica.store(snapshot);
+      trial.compare('stored');
+    }
+  }),
+  pagingCase('held', 'keeps its other snapshots readable after stored and after an install', (trial) => {
+    const { replica } = trial;
+    const held: { readonly snapshot: Snapshot; readonly items: readonly string[] }[] = [];
+    const hold = (): void => {
+      trial.run();
+      held.push({ snapshot: replica.capture(), items: trial.items });
+      trial.run();
+    };
+    for (let round = 0; round < 3; round++) {
+      hold();
+      const stored = replica.capture();
+      hold();
+      replica.store(stored);
+    }
+    trial.install(trial.point());
+    for (const [i, { snapshot, items }] of held.entries()) {
+      same(itemsOf(snapshot).map(showItem), items, `snapshot ${i + 1}, after later ones were stored`);
+      snapshot.release();
+    }
+  }),
+  pagingCase('overlay', 'counts its changes in overlayBytes until they are stored', (trial) => {
+    const { replica } = trial;
+    const overlayBytes = (): number => replica.snapshots.overlayBytes ?? 0;
+    let most = 0;
+    for (let round = 0; round < 8; round++) {
+      trial.run();
+      most = Math.max(most, overlayBytes());
+      replica.store();
+      same(overlayBytes(), 0, 'overlayBytes after all changes were stored');
+    }
+    check(most > 0, 'overlayBytes stays 0, so no checkpoint would ever be written to free its changes');
+  }),
+  pagingCase('release', 'releases each view that neither its state nor a snapshot reads', (trial) => {
+    const { replica } = trial;
+    const after = (what: string): void => {
+      const { openViews } = replica.checkpoints;
+      check(openViews <= 1, `after ${what} it holds ${openViews} views, whose chunks can never be deleted`);
+    };
+    for (const isRepair of [false, true, false]) {
+      trial.run();
+      const abandoned = replica.capture();
+      trial.run();
+      replica.store();
+      abandoned.release();
+      after('stored');
+      trial.skip();
+      trial.install(trial.point(), isRepair);
+      after('an install');
+    }
+  }),
+  pagingCase('changes', 'undoes its later commands when it installs an earlier checkpoint', (trial) => {
+    const { replica } = trial;
+    for (let round = 0; round < 4; round++) {
+      trial.run();
+      const earlier = trial.point();
+      trial.run();
+      const [stored, snapshot] = [trial.point(), replica.capture()];
+      trial.run();
+      replica.store(snapshot);
+      trial.install(round % 2 === 0 ? stored : earlier);
+    }
+  }),
+  pagingCase(
+    'rebuild',
+    'replaces its whole state if changesSince returns null, and goes on from there',
+    (trial) => {
+      for (let round = 0; round < 3; round++) {
+        trial.run();
+        trial.skip();
+        trial.install(trial.point(), true);
+        trial.run();
+        same(trial.replica.store().name, trial.point().checkpoint.name, 'the root of the next checkpoint');
+      }
+    },
+  ),
+  pagingCase(
+    'failed-read',
+    'is right again after a failed read and the install that repairs it',
+    (trial) => {
+      const { replica } = trial;
+      const { checkpoints } = replica;
+      for (let round = 0; round < 6; round++) {
+        trial.run();
+        replica.store();
+        const { steps } = trial.skip();
+        const point = trial.point();
+        checkpoints.isUnreadable = true;
+        try {
+          if (round % 2 === 0) replica.run(steps);
+          else replica.open(point.checkpoint, point.version);
+        } catch (error) {
+          if (checkpoints.views.damage === null) throw error;
+        }
+        checkpoints.isUnreadable = false;
+        trial.install(point);
+      }
+    },
+    [0],
+  ),
+];
