@@ -178,7 +178,12 @@ export class ChunkStore implements SnapshotStore {
 
   *#releaseResources(): Steps<void> {
     const { files, lock } = this.#deps;
-    yield* files.closeAll();
-    yield* release(lock);
+    try {
+      // A full disk may have prevented this so far. After a disk failure nothing more is written.
+      if (this.#journal.fault?.code === 'STORAGE_CLOSED') yield* files.indexFiles.removeDistrusted();
+    } finally {
+      yield* files.closeAll();
+      yield* release(lock);
+    }
   }
 }

@@ -47,6 +47,9 @@ export class Journal {
     this.#env = env;
     this.#index = index;
     this.#files = files;
+    // If the removal fails, the fault listener is called. If the disk is full, every later job tries again.
+    const remove = () => files.indexFiles.removeDistrusted();
+    files.indexFiles.onDistrust(() => this.submit(remove, () => {}));
   }
 
   /** The error with which all changes are refused, or null. */
@@ -142,16 +145,21 @@ export class Journal {
   }
 
   *#work(jobs: readonly (Put | Job)[]): Steps<void> {
+    yield* this.#files.indexFiles.removeDistrusted();
     this.#index.clock += 1;
     const fresh = new Map<PartName, Uint8Array>();
     for (const job of jobs) {
       if ('work' in job) yield* job.work();
       else if (yield* this.#verify(job)) {
+        // Do not discard good bytes in favour of a copy that nobody has verified. The read removes a damaged copy from the index.
+        const unread = [...job.parts.keys()].filter((name) => this.#index.isUnread(name));
+        if (unread.length > 0) yield* this.#files.read(unread);
         for (const [name, bytes] of job.parts) if (!this.#index.touch(name)) fresh.set(name, bytes);
       }
     }
     const parts: NamedPart[] = [...fresh];
     if (parts.length > 0) yield* this.#files.write(parts);
+    yield* this.#files.writeIndexFiles();
   }
 
   /**

@@ -45,10 +45,11 @@ export interface OpenChunks {
 }
 
 /**
- * Opens the checkpoint store of one group on a node and verifies all of it, or creates the store if the directory is empty. Call
- * it once each time the node starts. The directory stays locked until the store is closed or the process exits.
+ * Opens the checkpoint store of one group on a node, or creates the store if the directory is empty. Call it once each time the node
+ * starts. The directory stays locked until the store is closed or the process exits.
  *
- * Damaged chunks do not prevent opening. They count as missing, as does a checkpoint whose manifest is damaged or unreadable.
+ * Damaged chunks do not prevent opening. They count as missing once they are found, as does a checkpoint whose manifest is damaged or
+ * unreadable.
  *
  * It fails with one of these codes:
  * - `STORAGE_FOREIGN`: the directory belongs to another owner or another program.
@@ -93,6 +94,7 @@ function* openSteps(given: OpenChunks): Steps<SnapshotStore> {
   const { logger = silentLogger, meter = silentMeter, disk, hasher, owner } = given;
   const env: Environment = { ...given, logger, meter, options };
   // A new store has no pack yet, so the identity file, which every start reads or creates, shows what the disk's files can do.
+  // Watching that access costs no further disk call.
   let canReadNow = false;
   const watched = watchOpens(disk, (file) => {
     canReadNow = typeof file.readNow === 'function';

@@ -15,6 +15,11 @@ export interface ChunksOptions {
   readonly graceMs?: number;
   /** A cap on the rate at which garbage collection reads and copies chunks. By default only the scheduler's pacer limits it. */
   readonly collectBytesPerSecond?: number;
+  /**
+   * If true, opening reads and verifies every pack, and rebuilds the packs' index files. The default is false: damage in a pack that has
+   * an index file is found when the chunk is read.
+   */
+  readonly verifyAtOpen?: boolean;
 }
 
 /** Validated options, with the defaults filled in. */
@@ -28,6 +33,7 @@ export function checkOptions(options: ChunksOptions): CheckedOptions {
     collectAfterMs: whole('collectAfterMs', options.collectAfterMs ?? 1000, 0, 86_400_000),
     graceMs: whole('graceMs', options.graceMs ?? 60_000, 0, 86_400_000),
     collectBytesPerSecond: whole('collectBytesPerSecond', options.collectBytesPerSecond ?? 1e12, 4096, 1e12),
+    verifyAtOpen: flag('verifyAtOpen', options.verifyAtOpen ?? false),
   };
 }
 
@@ -37,4 +43,9 @@ function whole(name: string, value: number, least: number, most: number): number
     'BAD_OPTION',
     `${name} must be a whole number from ${least} to ${most}, not ${value}`,
   );
+}
+
+function flag(name: string, value: boolean): boolean {
+  if (typeof value === 'boolean') return value;
+  throw new SmaltiError('BAD_OPTION', `${name} must be true or false, not ${String(value)}`);
 }

@@ -19,7 +19,9 @@ const LENGTH = 2;
 const TOUCHED = 3;
 /** The last index generation in which the chunk's subtree was found complete. */
 const WHOLE = 4;
-const COLUMNS = 5;
+/** 1 if the chunk is known only from an index file, and this process has not read it yet. */
+const UNREAD = 5;
+const COLUMNS = 6;
 
 /** The pack number of unused rows. */
 const NO_PACK = 0xffff_ffff;
@@ -49,8 +51,8 @@ export class PartIndex {
     return { pack, at: this.#table.get(row, AT), length: this.lengthOf(row) };
   }
 
-  /** Records the location of a durable chunk. */
-  set(name: PartName, pack: Pack, at: number, length: number): void {
+  /** Records the location of a durable chunk. `isUnread` is true if only an index file shows that the chunk is there. */
+  set(name: PartName, pack: Pack, at: number, length: number, isUnread = false): void {
     const found = this.find(name);
     if (found !== null) this.#leave(found);
     const row = found ?? this.#table.add(name);
@@ -60,6 +62,19 @@ export class PartIndex {
     this.#table.set(row, AT, at);
     this.#table.set(row, LENGTH, length);
     this.#table.set(row, TOUCHED, this.clock);
+    this.#table.set(row, UNREAD, Number(isUnread));
+  }
+
+  /** Returns true if a chunk is known only from an index file, so that damage since the file was written has gone unnoticed. */
+  isUnread(name: PartName): boolean {
+    const row = this.find(name);
+    return row !== null && this.#table.get(row, UNREAD) === 1;
+  }
+
+  /** Records that a chunk was read and found intact. */
+  wasRead(name: PartName): void {
+    const row = this.find(name);
+    if (row !== null) this.#table.set(row, UNREAD, 0);
   }
 
   /** Records that a chunk was put again. Returns false if it is not stored. */

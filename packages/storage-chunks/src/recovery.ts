@@ -1,10 +1,11 @@
-import { DiskError, type Index, type Manifest, nameOfPart } from '@smalti/core';
+import { DiskError, type Index, type Manifest, nameOfPart, type PartName } from '@smalti/core';
 import { list, open, read, readFile, type Steps, size, unlink } from '@smalti/core/steps';
 import type { Environment } from './files/environment.ts';
 import { type Pack, packNumber, packPath } from './files/pack.ts';
 import type { NamedPart, PackFiles } from './files/pack-files.ts';
 import { replaceFile } from './files/small-files.ts';
 import { type BatchHead, decodeHead, HEAD_BYTES, readBody, roundUp, SECTOR_BYTES } from './format/batch.ts';
+import { type ListedBatch, listedPart } from './format/index-file.ts';
 import {
   decodeManifest,
   encodeManifest,
@@ -31,7 +32,7 @@ export interface FoundManifests {
 }
 
 /**
- * Reads all packs and manifests of a directory. Damaged chunks, and damaged or unreadable manifests, are treated as missing. The newest
+ * Finds the chunks and manifests of a directory. Damaged chunks, and damaged or unreadable manifests, are treated as missing. The newest
  * batch and the manifests are rewritten, because after a kill or a failed fsync they may exist only in the page cache.
  */
 export function* recover(env: Environment, index: PartIndex, files: PackFiles): Steps<FoundManifests> {
@@ -39,48 +40,85 @@ export function* recover(env: Environment, index: PartIndex, files: PackFiles): 
   const newest: Newest = { sequence: 0, parts: [] };
   // Read the packs in the order they were written, so that the later of two copies of a chunk wins.
   const numbers = names.flatMap((name) => packNumber(name) ?? []).sort((a, b) => a - b);
-  for (const number of numbers) yield* readPack(env, index, files, number, newest);
+  const { indexFiles } = files;
+  // The last pack is always scanned, because a crash may have torn its newest batch.
+  indexFiles.adopt(names, env.options.verifyAtOpen ? [] : numbers.slice(0, -1));
+  for (const number of numbers) {
+    const pack = yield* openPack(env, number);
+    files.adopt(pack);
+    const { intact, hasUnlisted } = yield* readPack(env, index, pack, yield* indexFiles.read(pack), newest);
+    if (hasUnlisted) for (const batch of intact) indexFiles.add(pack, batch);
+  }
+  yield* indexFiles.removeDistrusted();
+  // The newest batch may not be durable.
+  indexFiles.omit(newest.sequence);
   files.goOnAfter(newest.sequence);
   if (newest.parts.length > 0) yield* files.write(newest.parts);
-  return yield* readManifests(env, names);
+  const found = yield* readManifests(env, names);
+  // Index files come last, so that they do not take the space that the start needs.
+  yield* files.writeIndexFiles();
+  return found;
 }
 
+function* openPack({ disk }: Environment, number: number): Steps<Pack> {
+  const file = yield* open(disk, packPath(number), 'existing');
+  const allocated = yield* size(file);
+  return { number, file, end: 0, allocated, parts: 0, reading: 0, removed: false };
+}
+
+/**
+ * Enters a pack's chunks into `index`. The body of a batch is read unless `listed` has a batch with the same header at the same offset.
+ * Every header is compared, because a release that knows no index files may have changed the pack, or reused its number.
+ */
 function* readPack(
   env: Environment,
   index: PartIndex,
-  files: PackFiles,
-  number: number,
+  pack: Pack,
+  listed: ReadonlyMap<number, ListedBatch>,
   newest: Newest,
-): Steps<void> {
-  const file = yield* open(env.disk, packPath(number), 'existing');
-  const length = yield* size(file);
-  const pack: Pack = { number, file, end: 0, allocated: length, parts: 0, reading: 0, removed: false };
-  files.adopt(pack);
+): Steps<{ readonly intact: readonly ListedBatch[]; readonly hasUnlisted: boolean }> {
+  const length = pack.allocated;
+  const intact: ListedBatch[] = [];
+  let hasUnlisted = false;
   try {
-    for (let at = 0; at < length; ) {
-      const found = yield* findHead(env, pack, at, length);
+    while (pack.end < length) {
+      const from = pack.end;
+      const expected = listed.has(from) ? yield* findHead(env, pack, from, from + HEAD_BYTES) : null;
+      const found = expected ?? (yield* findHead(env, pack, from, length));
       if (found === null) break;
-      const { head, at: start } = found;
-      const body = yield* read(
-        file,
-        start + HEAD_BYTES,
-        Math.min(head.bodyBytes, length - start - HEAD_BYTES),
-      );
-      const good = goodParts(env, body, head);
-      for (const { name, bytes, at: within } of good) index.set(name, pack, start + within, bytes.length);
+      const { head, at } = found;
+      const bodyBytes = Math.min(head.bodyBytes, length - at - HEAD_BYTES);
+      const entry = listed.get(at);
+      // A listed batch needs no rewrite: it was synced or rewritten before it was listed.
+      let toRewrite: readonly { readonly name: PartName; readonly bytes: Uint8Array }[] = [];
+      if (entry !== undefined && isSameHead(entry.head, head) && bodyBytes === head.bodyBytes) {
+        for (const part of entry.parts) index.set(part.name, pack, at + part.at, part.length, true);
+        intact.push(entry);
+      } else {
+        const { good, isIntact } = checkBody(env, yield* read(pack.file, at + HEAD_BYTES, bodyBytes), head);
+        const parts = good.map(listedPart);
+        for (const part of parts) index.set(part.name, pack, at + part.at, part.length);
+        if (isIntact) intact.push({ at, head, parts });
+        hasUnlisted ||= isIntact;
+        toRewrite = good;
+      }
       if (head.sequence > newest.sequence) {
         newest.sequence = head.sequence;
-        newest.parts = good.map(({ name, bytes }) => [name, bytes]);
+        newest.parts = toRewrite.map(({ name, bytes }) => [name, bytes]);
       }
-      pack.end = start + roundUp(HEAD_BYTES + head.bodyBytes);
-      at = pack.end;
+      pack.end = at + roundUp(HEAD_BYTES + head.bodyBytes);
     }
   } catch (error) {
     // Treat an unreadable range as damage, and keep the chunks found before it.
     if (!(error instanceof DiskError)) throw error;
-    env.logger.warn('a pack file cannot be read to its end', { file: packPath(number), error });
+    env.logger.warn('a pack file cannot be read to its end', { file: packPath(pack.number), error });
     pack.end = roundUp(length);
   }
+  return { intact, hasUnlisted };
+}
+
+function isSameHead(a: BatchHead, b: BatchHead): boolean {
+  return a.sequence === b.sequence && a.bodyBytes === b.bodyBytes && a.bodyCrc === b.bodyCrc;
 }
 
 /** Finds the next valid batch header at or after `from`. Valid batches may follow a damaged one. */
@@ -100,10 +138,11 @@ function* findHead(
   return null;
 }
 
-/** Returns all chunks if the batch's CRC matches, and otherwise only those whose hash matches their name. */
-function goodParts({ hasher, logger, meter }: Environment, body: Uint8Array, head: BatchHead) {
+/** Returns a batch's good chunks: all if its CRC matches, and otherwise only those whose hash matches their name. */
+function checkBody({ hasher, logger, meter }: Environment, body: Uint8Array, head: BatchHead) {
   const parts = readBody(body);
-  if (body.length === head.bodyBytes && hasher.crc32(body) === head.bodyCrc) return parts;
+  if (body.length === head.bodyBytes && hasher.crc32(body) === head.bodyCrc)
+    return { good: parts, isIntact: true };
   const good = parts.filter(({ name, bytes }) => nameOfPart(bytes, hasher) === name);
   meter.count('chunks.damaged_batches');
   logger.warn('a batch of chunks is damaged', {
@@ -111,7 +150,7 @@ function goodParts({ hasher, logger, meter }: Environment, body: Uint8Array, hea
     parts: parts.length,
     good: good.length,
   });
-  return good;
+  return { good, isIntact: false };
 }
 
 function* readManifests(env: Environment, names: readonly string[]): Steps<FoundManifests> {

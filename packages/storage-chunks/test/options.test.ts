@@ -19,3 +19,10 @@ it.each([
     expect(() => checkOptions({ [name]: value })).toThrow(refused);
   }
 });
+
+it('the option verifyAtOpen is false, and must be a boolean', () => {
+  expect(checkOptions({}).verifyAtOpen).toBe(false);
+  expect(() => checkOptions({ verifyAtOpen: 'no' as never })).toThrow(
+    'verifyAtOpen must be true or false, not no',
+  );
+});

@@ -42,8 +42,8 @@ export interface ReadCheckpoints {
 }
 
 /**
- * Opens the checkpoints in a node's directory read-only, and checks that each is complete. The store reads and verifies all chunks as it
- * opens. Returns null if there are no readable checkpoints.
+ * Opens the checkpoints in a node's directory read-only, and checks that each is complete. Returns null if there are no readable
+ * checkpoints.
  * @param node the owner of the directory; null if it is unknown.
  */
 export async function readCheckpoints(
@@ -67,9 +67,10 @@ export async function readCheckpoints(
     const store = await stores.openCheckpoints(platform, owner);
     const reports: CheckpointReport[] = [];
     const roots = new Map<PartName, CheckpointRoot>();
+    const intact = new Set<PartName>();
     for (const manifest of store.manifests()) {
       const { anchor, agreed, bytes } = manifest;
-      const { parts, missing, root } = await checkChunks(store, manifest, platform.hasher);
+      const { parts, missing, root } = await checkChunks(store, manifest, platform.hasher, intact);
       reports.push({ ...anchor, agreed, bytes, parts, missing });
       if (root !== null && missing === 0) roots.set(manifest.root, root);
       else if (agreed) findings.push(notWhole(folder, manifest, parts, missing));
@@ -89,11 +90,15 @@ function notWhole(folder: string, { anchor }: Manifest, parts: number, missing: 
   return damage('STORAGE_CORRUPT', text);
 }
 
-/** Checks that every chunk of a checkpoint exists. Only chunks that refer to others are read, since the store has verified all chunks. */
+/**
+ * Reads every chunk of a checkpoint, because `has` may be true for a damaged one.
+ * @param intact the chunks that were read already, which grows. Checkpoints share most of their chunks.
+ */
 async function checkChunks(
   store: SnapshotStore,
   { root: name }: Manifest,
   hasher: Hasher,
+  intact: Set<PartName>,
 ): Promise<{ readonly parts: number; readonly missing: number; readonly root: CheckpointRoot | null }> {
   const get = (part: PartName) => called<Uint8Array | null>((done) => store.get(part, done));
   let [parts, missing] = [0, 0];
@@ -105,7 +110,12 @@ async function checkChunks(
         continue;
       }
       parts += step.value.names.length;
-      missing += step.value.names.filter((part) => !store.has(part)).length;
+      const unread = step.value.names.filter((part) => !intact.has(part));
+      const found = await Promise.all(unread.map(get));
+      for (const [i, part] of unread.entries()) {
+        if (found[i] === null) missing += 1;
+        else intact.add(part);
+      }
       step = search.next();
     }
     const bytes = await get(name);

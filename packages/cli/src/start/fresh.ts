@@ -22,7 +22,7 @@ const NODE_FILES = new RegExp(
 );
 /** The names of the checkpoint store's files. */
 const CHECKPOINT_FILES =
-  /^(?:pack-\d{10}|manifest-\d{16}|manifest\.new|identity|identity\.new|store\.json(?:\.new)?|checkpoints\.db.*|lock|\.smalti-lock.*)$/;
+  /^(?:(?:pack|index)-\d{10}|manifest-\d{16}|manifest\.new|identity|identity\.new|store\.json(?:\.new)?|checkpoints\.db.*|lock|\.smalti-lock.*)$/;
 /** The folders in a node's directory, with the names of their files. */
 const FOLDERS = new Map([
   [CHECKPOINTS, CHECKPOINT_FILES],

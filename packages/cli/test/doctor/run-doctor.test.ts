@@ -23,6 +23,7 @@ import {
   type GroupLog,
   type HardState,
   type Index,
+  nameOfPart,
   silentLogger,
   type Term,
   toGroupId,
@@ -39,6 +40,7 @@ import {
   type Plugins,
 } from '@smalti/node/internal';
 import { nodePlatform, openDisk } from '@smalti/platform-node';
+import { type ChunksOwner, findChunksOwner, openChunks } from '@smalti/storage-chunks';
 import { openWal } from '@smalti/storage-wal';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { runDoctor } from '../../src/doctor/index.ts';
@@ -206,6 +208,28 @@ describe('smalti doctor', () => {
       { message: expect.stringMatching(/at index 12 has \d+ of \d+ chunks missing/) },
     ]);
   });
+
+  it.each(['built-in', 'wrapped', 'plugin'] as const)(
+    'finds a damaged chunk that a pack index of a %s store lists',
+    async (kind) => {
+      const disk = await openDisk(join(data, 'checkpoints'));
+      const owner = (await findChunksOwner({ ...platform, disk })) as ChunksOwner;
+      const store = await openChunks({ ...platform, disk, owner, options: { packBytes: 65_536 } });
+      for (const bytes of [1, 2].map((value) => new Uint8Array(65_536).fill(value)))
+        await called((done) => store.put(new Map([[nameOfPart(bytes, platform.hasher), bytes]]), done));
+      await called((done) => store.close(done));
+      expect(readdirSync(join(data, 'checkpoints'))).toContain('index-0000000001');
+      if (kind === 'plugin') await convertToRewriting(data, GROUP);
+      // Damage every copy of the first chunk. Its name and length follow the header of the batch.
+      const file = join('checkpoints', kind === 'plugin' ? 'db/data' : '', 'pack-0000000001');
+      const pack = readFileSync(join(data, file));
+      const head = pack.subarray(32, 68);
+      for (let at = pack.indexOf(head); at >= 0; at = pack.indexOf(head, at + 1)) flip(file, at + 40);
+      const wrapped: Plugins = { checkpointStore: (context) => openChunks(context) };
+      const { code, report } = await doctor(data, true, { 'built-in': {}, wrapped, plugin: rewriting }[kind]);
+      expect([code, report.nodes[0].checkpoints[0].missing]).toEqual([1, 1]);
+    },
+  );
 
   it('explains a directory that was abandoned or only partly restored', async () => {
     await giveUp(data, { cluster: 'd4'.repeat(16), data: '/elsewhere' });

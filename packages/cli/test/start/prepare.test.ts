@@ -254,7 +254,13 @@ describe('--fresh', () => {
     for (const id of ['n1', 'n2']) {
       const folder = join(data, id, 'checkpoints');
       mkdirSync(folder);
-      for (const name of ['identity', 'lock', 'manifest-0000000000000042', 'pack-0000000001']) {
+      for (const name of [
+        'identity',
+        'lock',
+        'manifest-0000000000000042',
+        'pack-0000000001',
+        'index-0000000001',
+      ]) {
         writeFileSync(join(folder, name), 'a part');
       }
     }

@@ -67,7 +67,7 @@ export interface SnapshotStore {
   getNow?(name: PartName): Uint8Array | null;
   /**
    * Stores a batch of chunks (parts). All are on disk when `done` reports success, and any subset may be after an error. Putting an existing part
-   * costs nothing. Fails with `STORAGE_CORRUPT`, storing nothing, if a name is not the hash of its bytes. Bytes that `isNameOf` has
+   * writes nothing. Fails with `STORAGE_CORRUPT`, storing nothing, if a name is not the hash of its bytes. Bytes that `isNameOf` has
    * verified need not be hashed again.
    *
    * The caller does not modify the bytes until `done` is called, but may overwrite them afterwards. A store that keeps parts in memory must

@@ -48,6 +48,8 @@ const NODE_FILES =
 
 /** A grace period so long that no chunks are garbage-collected while a tool reads the checkpoints. */
 const NEVER_MS = 86_400_000;
+/** A tool scans every pack, so that it reports each damaged batch, and uses an intact earlier copy of a damaged chunk. */
+const READ_ONLY_CHUNKS = { graceMs: NEVER_MS, verifyAtOpen: true };
 
 /** How a tool opens a directory without changing it. The built-in stores get a read-only disk, and plugins normally get a {@link StoreCopy}. */
 export interface ReadOnlyAccess {
@@ -134,7 +136,7 @@ export class DirectoryStores {
     const recorded = await this.#recordOf('checkpointStore', directory, isBuiltIn);
     const factory =
       isBuiltIn && this.#access !== undefined
-        ? (context: CheckpointStoreContext) => openChunks({ ...context, options: { graceMs: NEVER_MS } })
+        ? (context: CheckpointStoreContext) => openChunks({ ...context, options: READ_ONLY_CHUNKS })
         : given;
     // Nothing shows whether a copy has all of a store's checkpoints, so a recovery, which has no other source, reads the original.
     const isCopied =

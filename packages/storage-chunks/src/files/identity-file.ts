@@ -20,6 +20,7 @@ import {
   type Steps,
   UNFINISHED_IDENTITY_FILE,
 } from '@smalti/core/steps';
+import { packOfIndex } from '../format/index-file.ts';
 import { indexOfManifest } from '../format/manifest-file.ts';
 import { packNumber } from './pack.ts';
 
@@ -31,7 +32,7 @@ export interface ChunksOwner {
   readonly group: GroupId;
 }
 
-/** The format version, which covers every file in the directory. */
+/** The format version, which covers every file in the directory but the index files. */
 const VERSION = 'smalti chunks 1';
 const FORM = /^node (\S{1,64})\nincarnation ([0-9a-f]{32})\ngroup ([0-9a-f]{64})$/;
 
@@ -56,7 +57,8 @@ export function directoryOf(
       return owner;
     },
     checkUnmade: (names) => {
-      const others = names.filter((name) => name !== UNFINISHED_IDENTITY_FILE);
+      // An earlier release that empties the directory leaves the index files, which opening removes.
+      const others = names.filter((name) => name !== UNFINISHED_IDENTITY_FILE && packOfIndex(name) === null);
       if (others.some(isOfCheckpoints)) throw damaged(location, 'missing');
       if (others.length > 0)
         throw notEmpty(location, 'is not a Smalti checkpoint directory', others, owner.node);

@@ -12,8 +12,10 @@ import {
 } from '@smalti/core/steps';
 import { isFull } from '../errors.ts';
 import { bytesInBatch, encodeBatch, roundUp } from '../format/batch.ts';
+import { listedPart } from '../format/index-file.ts';
 import type { PartIndex } from '../part-index.ts';
 import type { Environment } from './environment.ts';
+import { IndexFiles } from './index-files.ts';
 import { returnWriter, takeWriter } from './kept-writer.ts';
 import { type Pack, packPath } from './pack.ts';
 import { PartReads } from './part-reads.ts';
@@ -26,6 +28,7 @@ export type NamedPart = readonly [PartName, Uint8Array];
 
 /** The pack files of a store, which hold its chunks. Writes must not overlap; reads may be concurrent. */
 export class PackFiles {
+  readonly indexFiles: IndexFiles;
   readonly #env: Environment;
   readonly #index: PartIndex;
   readonly #packs = new Set<Pack>();
@@ -40,7 +43,8 @@ export class PackFiles {
   constructor(env: Environment, index: PartIndex) {
     this.#env = env;
     this.#index = index;
-    this.#reads = new PartReads(env, index);
+    this.indexFiles = new IndexFiles(env);
+    this.#reads = new PartReads(env, index, this.indexFiles);
   }
 
   get packs(): ReadonlySet<Pack> {
@@ -108,8 +112,14 @@ export class PackFiles {
     }
   }
 
-  /** Stops writing to a pack. */
+  /** Writes the missing index files of the packs that are no longer written to. */
+  writeIndexFiles(): Steps<void> {
+    return this.indexFiles.writeAllBut(this.#current);
+  }
+
+  /** Stops writing to a pack, because it is about to be removed or the disk is full. It then gets no index file. */
   seal(pack: Pack): void {
+    this.indexFiles.discard(pack);
     if (this.#current === pack) this.#current = null;
   }
 
@@ -117,6 +127,7 @@ export class PackFiles {
   *remove(pack: Pack): Steps<void> {
     invariant(pack.parts === 0, `${pack.file.path} is removed only when it holds no chunks`);
     this.seal(pack);
+    yield* this.indexFiles.remove(pack);
     yield* unlink(this.#env.disk, pack.file.path);
     this.#packs.delete(pack);
     pack.removed = true;
@@ -133,15 +144,16 @@ export class PackFiles {
     const began = clock.now();
     // Never reuse a batch's sequence number, even if the batch failed: that batch may still be on disk.
     this.#sequence += 1;
-    const head = { sequence: this.#sequence, pack: pack.number };
+    const numbers = { sequence: this.#sequence, pack: pack.number };
     const writer = takeWriter();
-    const { bytes, placed } = encodeBatch(parts, head, hasher, writer);
+    const { bytes, head, placed } = encodeBatch(parts, numbers, hasher, writer);
     scheduler.pacer?.worked(clock.now() - began);
     // Large batches skip preallocation, because zero-filling would write their bytes twice.
     if (bytes.length < PREALLOCATION_BYTES) yield* this.#allocate(pack, pack.end + bytes.length);
     yield* this.#orCut(pack, writeAndSync(pack.file, pack.end, bytes));
     pack.allocated = Math.max(pack.allocated, pack.end + bytes.length);
     for (const { name, bytes: part, at } of placed) this.#index.set(name, pack, pack.end + at, part.length);
+    this.indexFiles.add(pack, { at: pack.end, head, parts: placed.map(listedPart) });
     pack.end += roundUp(bytes.length);
     returnWriter(writer);
     meter.count('chunks.written_bytes', bytes.length);

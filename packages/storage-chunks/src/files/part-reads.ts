@@ -3,6 +3,7 @@ import { run as runSteps, type Steps, Stint } from '@smalti/core/steps';
 import { isFull } from '../errors.ts';
 import type { PartIndex, Place } from '../part-index.ts';
 import { type Environment, TURN_MS } from './environment.ts';
+import type { IndexFiles } from './index-files.ts';
 
 /** Chunks at most this many bytes apart are read together, because reading the gap costs less than another read. */
 const MAX_GAP = 16 * 1024;
@@ -29,13 +30,15 @@ interface Found {
 export class PartReads {
   readonly #env: Environment;
   readonly #index: PartIndex;
+  readonly #indexFiles: IndexFiles;
   #wanted: PartRequest[] = [];
   #missing: (() => void)[] = [];
   #due = false;
 
-  constructor(env: Environment, index: PartIndex) {
+  constructor(env: Environment, index: PartIndex, indexFiles: IndexFiles) {
     this.#env = env;
     this.#index = index;
+    this.#indexFiles = indexFiles;
   }
 
   /** Reads a chunk. `done` receives null if the chunk is missing or damaged. A damaged chunk is removed from the index. */
@@ -69,7 +72,7 @@ export class PartReads {
       if (!isFull(error)) this.#lose(name, place, error);
       return null;
     }
-    if (this.#isGood(name, place, bytes)) return bytes;
+    if (this.#verify(name, place, bytes)) return bytes;
     this.#lose(name, place, null);
     return null;
   }
@@ -115,7 +118,7 @@ export class PartReads {
     for (const one of run) {
       const from = one.at - (found?.at ?? 0);
       const part = found?.kept(found.bytes.subarray(from, from + one.length)) ?? null;
-      const isGood = part !== null && this.#isGood(one.name, one, part);
+      const isGood = part !== null && this.#verify(one.name, one, part);
       if (!isGood) this.#lose(one.name, one, error);
       one.done(isGood ? part : null);
       if (!timeSlice.did(one.length)) continue;
@@ -125,14 +128,17 @@ export class PartReads {
     scheduler.pacer?.worked(timeSlice.elapsedMs);
   }
 
-  #isGood(name: PartName, { length }: Place, bytes: Uint8Array): boolean {
-    return bytes.length === length && isNameOf(name, bytes, this.#env.hasher);
+  #verify(name: PartName, { length }: Place, bytes: Uint8Array): boolean {
+    const isGood = bytes.length === length && isNameOf(name, bytes, this.#env.hasher);
+    if (isGood) this.#index.wasRead(name);
+    return isGood;
   }
 
   #lose(name: PartName, { pack, at }: Place, error: unknown): void {
     const { logger, meter, disk } = this.#env;
     // The chunk may have been copied to another pack during the read. In that case its new location stays valid.
     this.#index.lose(name, pack, at);
+    this.#indexFiles.distrust(pack);
     meter.count('chunks.damaged_parts');
     const where = { file: `${disk.location}/${pack.file.path}`, offset: at, part: name };
     logger.warn('a checkpoint chunk is damaged, and must be fetched again', { ...where, error });

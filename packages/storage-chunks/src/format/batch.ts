@@ -36,13 +36,13 @@ export function roundUp(bytes: number): number {
   return Math.ceil(bytes / SECTOR_BYTES) * SECTOR_BYTES;
 }
 
-/** Encodes a batch into the buffer of `writer`. Returns the bytes and the offset of each chunk. */
+/** Encodes a batch into the buffer of `writer`. Returns the bytes, the header and the offset of each chunk. */
 export function encodeBatch(
   parts: readonly (readonly [PartName, Uint8Array])[],
   { sequence, pack }: { readonly sequence: number; readonly pack: number },
   hasher: Hasher,
   writer: ByteWriter,
-): { readonly bytes: Uint8Array; readonly placed: readonly PlacedPart[] } {
+): { readonly bytes: Uint8Array; readonly head: BatchHead; readonly placed: readonly PlacedPart[] } {
   const bodyBytes = parts.reduce((sum, [, { length }]) => sum + bytesInBatch(length), 0);
   writer.reset(HEAD_BYTES + bodyBytes).raw(new Uint8Array(HEAD_BYTES));
   const placed = parts.map(([name, bytes]) => {
@@ -54,9 +54,10 @@ export function encodeBatch(
   const bytes = writer.finish();
   // The header includes the body's CRC. Write it into the reserved space afterwards, so that the large body is not copied.
   const head = new ByteWriter(HEAD_BYTES).u32(MAGIC).u32(pack).u64(sequence).u32(bodyBytes);
-  head.u32(hasher.crc32(bytes.subarray(HEAD_BYTES))).u32(0);
+  const bodyCrc = hasher.crc32(bytes.subarray(HEAD_BYTES));
+  head.u32(bodyCrc).u32(0);
   bytes.set(head.u32(hasher.crc32(head.finish())).finish());
-  return { bytes, placed };
+  return { bytes, head: { sequence, bodyBytes, bodyCrc }, placed };
 }
 
 /** Decodes a batch header. Returns null if it is invalid or belongs to another pack. */

@@ -34,6 +34,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'raft/strategy-codecs',
     'snapshot-sync/messages',
     'storage-chunks/batch',
+    'storage-chunks/index-file',
     'storage-chunks/manifest-file',
     'storage-wal/hard-state-file',
     'storage-wal/record-file',
