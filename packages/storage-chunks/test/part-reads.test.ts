@@ -1,4 +1,4 @@
-import type { Disk, DiskFile, PartName, SnapshotStore } from '@smalti/core';
+import { type Disk, DiskError, type DiskFile, type PartName, type SnapshotStore } from '@smalti/core';
 import { run } from '@smalti/core/steps';
 import { describe, expect, it } from 'vitest';
 import { PackFiles } from '../src/files/pack-files.ts';
@@ -217,14 +217,24 @@ describe('getNow', () => {
   });
 
   it.each([
-    ['io', false],
-    ['full', true],
-  ] as const)('returns null if the read fails with %s, and `has` is then %s', (code, has) => {
+    ['one I/O error', new DiskError('io', 'pack', 'failed'), 1, { isRead: true, has: true }],
+    ['two I/O errors', new DiskError('io', 'pack', 'failed'), 2, { isRead: false, has: false }],
+    ['a lack of resources', new DiskError('full', 'pack', 'no buffers'), 2, { isRead: false, has: true }],
+    ['a failed allocation', new RangeError('allocation failed'), 2, { isRead: false, has: true }],
+  ])('forgets a chunk only if the device fails twice: %s', (_, error, times, expected) => {
     const world = new World();
-    const store = world.open();
+    let failures = 0;
+    const disk = withPacks(world.node.ports.disk, (file) => ({
+      readNow: (offset, length) => {
+        if (failures++ < times) throw error;
+        return file.readNow?.(offset, length) as Uint8Array;
+      },
+    }));
+    const store = world.open(SMALL, { disk });
     const { manifest, parts } = checkpoint(1);
     world.keep(store, { manifest, parts });
-    world.node.disk.fail({ kind: 'read', code });
-    expect([store.getNow?.(manifest.root), store.has(manifest.root)]).toEqual([null, has]);
+    const isRead = store.getNow?.(manifest.root) !== null;
+    expect({ isRead, has: store.has(manifest.root) }).toEqual(expected);
+    expect(store.getNow?.(manifest.root)).toEqual(expected.has ? parts.get(manifest.root) : null);
   });
 });

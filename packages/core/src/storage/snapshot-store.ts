@@ -59,7 +59,8 @@ export interface SnapshotStore {
   /**
    * Reads a chunk (part) synchronously, and verifies it against its name. Returns null if the chunk is missing or corrupt. As after `get`,
    * a corrupt chunk then counts as missing, and can be put again. The method never throws: a store that has failed or is closed returns
-   * null. A store that cannot read synchronously omits the method.
+   * null. Otherwise, null while `has` stays true means a temporary failure, such as a lack of memory. A store that cannot read
+   * synchronously omits the method.
    *
    * It may be called at any time, and must find a chunk that garbage collection is moving. The store never changes the returned bytes
    * afterwards, so the caller may keep them. The caller must not change them either.

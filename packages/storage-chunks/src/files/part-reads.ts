@@ -1,4 +1,4 @@
-import { isNameOf, type PartName } from '@smalti/core';
+import { DiskError, isNameOf, type PartName } from '@smalti/core';
 import { run as runSteps, type Steps, Stint } from '@smalti/core/steps';
 import { isFull } from '../errors.ts';
 import type { PartIndex, Place } from '../part-index.ts';
@@ -59,17 +59,20 @@ export class PartReads {
 
   /**
    * Reads a chunk as {@link get} does, but synchronously. The index always points to a durable copy in an open pack, because a chunk that
-   * is moved keeps its old location until the new copy is written.
+   * is moved keeps its old location until the new copy is written. A failed read is repeated once, because null makes the caller repair
+   * its state.
    */
   getNow(name: PartName): Uint8Array | null {
     const place = this.#index.get(name);
-    if (place?.pack.file.readNow === undefined) return null;
+    const readNow = place?.pack.file.readNow?.bind(place.pack.file, place.at, place.length);
+    if (place === null || readNow === undefined) return null;
     let bytes: Uint8Array;
     try {
-      bytes = place.pack.file.readNow(place.at, place.length);
+      bytes = retryOnce(readNow);
     } catch (error) {
-      // A lack of resources is no evidence of damage.
-      if (!isFull(error)) this.#lose(name, place, error);
+      // Neither a lack of resources nor an exception that the device did not cause is evidence of damage.
+      if (error instanceof DiskError && !isFull(error)) this.#lose(name, place, error);
+      else this.#env.logger.warn('a checkpoint chunk cannot be read at the moment', { part: name, error });
       return null;
     }
     if (this.#verify(name, place, bytes)) return bytes;
@@ -142,6 +145,14 @@ export class PartReads {
     meter.count('chunks.damaged_parts');
     const where = { file: `${disk.location}/${pack.file.path}`, offset: at, part: name };
     logger.warn('a checkpoint chunk is damaged, and must be fetched again', { ...where, error });
+  }
+}
+
+function retryOnce(read: () => Uint8Array): Uint8Array {
+  try {
+    return read();
+  } catch {
+    return read();
   }
 }
 
