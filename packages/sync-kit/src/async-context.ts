@@ -5,6 +5,7 @@ import {
   type Index,
   type PeerId,
   SmaltiError,
+  type SyncProgress,
   type SyncSessionContext,
 } from '@smalti/core';
 import type { Sleepers } from './sleepers.ts';
@@ -123,6 +124,9 @@ export class Inbox<Message> {
   }
 }
 
+/** The progress that each async session reported last, by its context. */
+export const lastReports = new WeakMap<object, SyncProgress>();
+
 /** Creates the context of an async session. */
 export function asyncContext<Machine extends AnyStateMachine, Message>(
   cx: SyncSessionContext<Machine, Message>,
@@ -136,6 +140,11 @@ export function asyncContext<Machine extends AnyStateMachine, Message>(
     return cancel;
   };
   const own = {
+    report: (progress: SyncProgress): void => {
+      if (promises.ended !== null) throw promises.ended;
+      cx.report(progress);
+      lastReports.set(context, { ...progress });
+    },
     append: (entries: readonly Entry[]) =>
       promises.make<void>((settle) => cx.append(entries, (error) => settle(error))),
     install: (anchor: Anchor) =>
@@ -153,7 +162,7 @@ export function asyncContext<Machine extends AnyStateMachine, Message>(
       }),
     sleep: (ms: number) => promises.make<void>((settle) => wake(ms, () => settle(null))),
   };
-  return new Proxy(own, {
+  const context = new Proxy(own, {
     get(_, key) {
       if (Object.hasOwn(own, key)) return own[key as keyof typeof own];
       if (promises.ended !== null) throw promises.ended;
@@ -161,4 +170,5 @@ export function asyncContext<Machine extends AnyStateMachine, Message>(
       return typeof value === 'function' ? value.bind(cx) : value;
     },
   }) as unknown as AsyncSessionContext<Machine, Message>;
+  return context;
 }

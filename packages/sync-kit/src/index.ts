@@ -16,6 +16,7 @@ export {
 export { EntryServer } from './entries/entry-server.ts';
 export { EntrySession } from './entries/entry-session.ts';
 export type { EntrySettings } from './entries/entry-settings.ts';
+export { type ImportedSection, importItems } from './import-items.ts';
 export {
   KnownPeers,
   /** @deprecated The former name of {@link KnownPeers}. */

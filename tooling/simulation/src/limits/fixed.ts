@@ -114,6 +114,9 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'snapshot-sync/archive-backoff',
     'snapshot-sync/archive-fetcher',
   ],
+  'bounds the import of a checkpoint from its items, which no strategy of a run does': [
+    'sync-kit/import-items',
+  ],
   'bounds the compression of sync messages, for which no run has a compressor': [
     'raft/compression-policy',
     'raft/sync-channel',
