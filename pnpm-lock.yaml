@@ -1691,6 +1691,9 @@ importers:
       '@smalti/core':
         specifier: workspace:^
         version: link:../../packages/core
+      '@smalti/sync-kit':
+        specifier: workspace:^
+        version: link:../../packages/sync-kit
     devDependencies:
       '@smalti/compliance':
         specifier: workspace:^
@@ -1704,6 +1707,9 @@ importers:
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2
+      smalti:
+        specifier: workspace:^
+        version: link:../../packages/smalti
       typescript:
         specifier: 'catalog:'
         version: 7.0.2
