@@ -1694,6 +1694,9 @@ importers:
       '@smalti/sync-kit':
         specifier: workspace:^
         version: link:../../packages/sync-kit
+      smalti:
+        specifier: workspace:^
+        version: link:../../packages/smalti
     devDependencies:
       '@smalti/compliance':
         specifier: workspace:^
@@ -1707,9 +1710,6 @@ importers:
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2
-      smalti:
-        specifier: workspace:^
-        version: link:../../packages/smalti
       typescript:
         specifier: 'catalog:'
         version: 7.0.2

@@ -38,7 +38,8 @@ export interface MachineOpener<Machine extends AnyStateMachine = AnyStateMachine
   readonly oldestVersion?: number;
   /**
    * Returns the state machine in its initial state. It must clear any state that an earlier process left in the directory, because the node
-   * then installs a checkpoint or replays the log. The node calls it once, while it holds the lock of its data directory.
+   * then installs a checkpoint or replays the log. A machine with `needsPaging` may keep that state, because an install always comes first.
+   * The node calls it once, while it holds the lock of its data directory.
    */
   open(context: MachineContext): Machine | Promise<Machine>;
 }

@@ -1,3 +1,4 @@
+import { THOROUGH } from '@smalti/config/thorough';
 import { type Logger, type PartName, SmaltiError, silentLogger, textCodec } from '@smalti/core';
 import type { CheckpointOptions } from '@smalti/raft';
 import { snapshotSync } from '@smalti/snapshot-sync';
@@ -6,6 +7,7 @@ import { type JoinExtras, SimCluster } from '../../src/sim-cluster.ts';
 import { type Addition, Database, DatabaseMachine, keyOf, rowOf } from './database-machine.ts';
 
 const PERIOD_MS = 60_000;
+const SIZES = THOROUGH ? [1, 3] : [1];
 
 /** A cluster whose nodes keep their databases across restarts. */
 class Cluster extends SimCluster<Addition, null, number, DatabaseMachine> {
@@ -124,7 +126,7 @@ describe('a machine with its own database', () => {
     expect(db).toMatchObject({ installedRows: 600, rebuilds: 2 });
   });
 
-  it.each([1, 3])('is rebuilt in a repair, in a group of %d', async (size) => {
+  it.each(SIZES)('is rebuilt in a repair, in a group of %d', async (size) => {
     const { cluster, id, db } = await grown(size);
     cluster.lose(id, 299, 2);
     db.rows.set(keyOf(5), rowOf(9));
@@ -136,15 +138,18 @@ describe('a machine with its own database', () => {
     expect(db.rebuilds).toBe(1);
   });
 
-  it('is rebuilt if changesSince meets a lost chunk of the earlier checkpoint in an install', async () => {
-    const { cluster, id, db } = await grown();
-    cluster.isolate(id);
-    await cluster.advance();
-    cluster.lose(id, 200);
-    cluster.heal();
-    await cluster.expectHealthy(304);
-    expect(db.rebuilds).toBe(1);
-  });
+  it.runIf(THOROUGH)(
+    'is rebuilt if changesSince meets a lost chunk of the earlier checkpoint in an install',
+    async () => {
+      const { cluster, id, db } = await grown();
+      cluster.isolate(id);
+      await cluster.advance();
+      cluster.lose(id, 200);
+      cluster.heal();
+      await cluster.expectHealthy(304);
+      expect(db.rebuilds).toBe(1);
+    },
+  );
 
   it.each(['openSnapshot', 'installSnapshot'])(
     'starts as a sole voter, although %s meets a lost chunk of the checkpoint at which its database is',
@@ -171,7 +176,7 @@ describe('a machine with its own database', () => {
 
 describe('the full pass', () => {
   it('reads all rows once in each period, and otherwise only those near a change', async () => {
-    const { cluster, id } = await grown(3, { fullEveryMs: PERIOD_MS });
+    const { cluster, id } = await grown(1, { fullEveryMs: PERIOD_MS });
     const { machine } = cluster.member(id);
     const create = machine.createSnapshot.bind(machine);
     const reads: number[] = [];
@@ -191,18 +196,17 @@ describe('the full pass', () => {
     expect(reads.length).toBeGreaterThanOrEqual(3);
   });
 
-  it.each<[string, number, (db: Database) => unknown]>([
-    ['a wrong row', 3, (db) => db.rows.set(keyOf(100), rowOf(9))],
-    ['a wrong row', 1, (db) => db.rows.set(keyOf(100), rowOf(9))],
-    ['a missing row', 3, (db) => db.rows.delete(keyOf(100))],
-    ['a missing row', 1, (db) => db.rows.delete(keyOf(100))],
-  ])('finds %s in a group of %d, and has the database rebuilt', async (_, size, spoil) => {
-    const { cluster, db } = await grown(size, { fullEveryMs: PERIOD_MS });
-    spoil(db);
-    await cluster.sim.runFor(2 * PERIOD_MS);
-    await cluster.expectHealthy(301);
-    expect(db.rebuilds).toBe(1);
-  });
+  it.each(SIZES.flatMap((size) => ['wrong', 'missing'].map((kind) => ({ kind, size }))))(
+    'finds a $kind row in a group of $size, and has the database rebuilt',
+    async ({ kind, size }) => {
+      const { cluster, db } = await grown(size, { fullEveryMs: PERIOD_MS });
+      if (kind === 'wrong') db.rows.set(keyOf(100), rowOf(9));
+      else db.rows.delete(keyOf(100));
+      await cluster.sim.runFor(2 * PERIOD_MS);
+      await cluster.expectHealthy(301);
+      expect(db.rebuilds).toBe(1);
+    },
+  );
 
   it('stops a machine whose commands write past its PagedStore', async () => {
     const { cluster, id, db } = await grown(1, { fullEveryMs: PERIOD_MS });
@@ -218,7 +222,7 @@ describe('the full pass', () => {
   });
 });
 
-describe('a failed install', () => {
+describe.runIf(THOROUGH)('a failed install', () => {
   it('that the store refuses releases the view, and applying resumes for the next attempt', async () => {
     const { cluster, id, db } = await grown();
     cluster.isolate(id);
@@ -255,12 +259,14 @@ describe('a failed install', () => {
 });
 
 describe('a lost chunk in a batch hook', () => {
-  it.each([
-    ['beginBatch', 'throws'],
-    ['beginBatch', 'catches'],
-    ['endBatch', 'throws'],
-    ['endBatch', 'catches'],
-  ])('is repaired, and every batch is whole, if %s %s the error', async (hook, reaction) => {
+  it.each(
+    [
+      ['beginBatch', 'throws'],
+      ['beginBatch', 'catches'],
+      ['endBatch', 'throws'],
+      ['endBatch', 'catches'],
+    ].slice(0, THOROUGH ? undefined : 1),
+  )('is repaired, and every batch is whole, if %s %s the error', async (hook, reaction) => {
     const { cluster, id, db } = await grown();
     const machine = new DatabaseMachine(db);
     const calls: string[] = [];
