@@ -8,6 +8,7 @@ import { footprintRow } from './footprint.ts';
 import { jobBacklogRow, jobsRow } from './jobs.ts';
 import { joinLinkRow } from './join-link.ts';
 import { keysRow, manyKeysRow } from './keys.ts';
+import { keyspaceLoadRow } from './keyspace-load.ts';
 import { loadManyRow, loadRow } from './load.ts';
 import { locksRow } from './locks.ts';
 import { nodesRow } from './nodes.ts';
@@ -45,6 +46,7 @@ export function allRows(builds: readonly Build[]): Row[] {
     checkpointManyRow,
     restartRow,
     restartManyRow,
+    keyspaceLoadRow,
     loadRow,
     loadManyRow,
     footprintRow,

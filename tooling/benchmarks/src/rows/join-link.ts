@@ -7,6 +7,7 @@ import type { Build, Contender, Measured, Needed, Row } from './row.ts';
 
 const LINKS: ReadonlyMap<string, JoinTask> = new Map([
   ['100 Mbit/s', { mbitPerSecond: 100 }],
+  ['1 Gbit/s', { mbitPerSecond: 1_000 }],
   ['loopback', { mbitPerSecond: null }],
 ]);
 
