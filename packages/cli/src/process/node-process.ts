@@ -43,7 +43,6 @@ export async function runNodeProcess(
 ): Promise<number> {
   const hasPassword = Boolean(settings.passwordFile ?? settings.passwords?.length);
   const warnings = checkEnvironment(process.env, hasPassword);
-  paceCollector(processHeap, process.execArgv);
   const output = standardOutput(2, (count, because) => {
     // Log this as an error whatever the log level is, because the lost lines had already passed the log level filter.
     logger.error('log lines were dropped', { count, because });
@@ -63,6 +62,8 @@ export async function runNodeProcess(
   let node: KvNode<AnyStateMachine> | null;
   try {
     const events: NodeEvents<AnyStateMachine> = {
+      // A changed V8 flag invalidates the code cache of Node.js's own modules, so the flag is set after they have been loaded.
+      listening: () => paceCollector(processHeap, process.execArgv),
       online: (each, online) => reportOnline(each, logger, online),
       reading: (done, all) => reporter.report({ what: 'reading the log', unit: 'bytes', done, all }),
     };

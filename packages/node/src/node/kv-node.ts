@@ -93,6 +93,8 @@ const NO_METRICS: Pick<NodeMetrics, keyof NodeMetrics> = {
 export interface NodeEvents<Machine extends AnyStateMachine = KvMachine> {
   /** Called once, before the log is read. */
   starting?(node: KvNode<Machine>): void;
+  /** Called once, when the ports are open and their code is loaded, and before the log is read. */
+  listening?(): void;
   /** Called when the node goes online or offline. */
   online(node: KvNode<Machine>, online: boolean): void;
   /** Reports how many bytes of the log have been read during startup. */
@@ -386,6 +388,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     const stores = new DirectoryStores(settings.data, this.plugins);
     this.#closers.push(() => stores.release());
     this.#closers.push(() => transport.close());
+    events.listening?.();
     const room: InRoom = (work) => whenRoom(work, platform, signal);
     const {
       node,

@@ -25,6 +25,8 @@ import type { InRoom } from './when-room.ts';
 
 /** The log of a node without a peer port starts small, because tests and development create many directories and write little. */
 const SMALL_WAL = { firstSegmentBytes: 64 * 1024 };
+/** A new node waits until its first log segment is zero-filled and synced. Later segments are prepared in the background. */
+const PEER_WAL = { firstSegmentBytes: 1024 * 1024 };
 
 /** A transport, with the methods that only some transports have. */
 export type NodeTransport = Transport & Partial<Pick<WsTransport, 'renewCertificate' | 'cutOff'>>;
@@ -116,7 +118,7 @@ export async function openNode(
     keys,
     platform.hasher,
   );
-  const wal = settings.listen === '' ? SMALL_WAL : {};
+  const wal = settings.listen === '' ? SMALL_WAL : PEER_WAL;
   const store = await room(() =>
     stores.openLog(platform, { node: toPeerId(settings.id), accept, progress, wal }),
   );

@@ -11,6 +11,7 @@ const INJECTED = /_SERVICE_(HOST|PORT)|_PORT(_\d+_(TCP|UDP|SCTP).*)?$/;
 const PASSWORD_WORDS = /^SMALTI.*(PASS|PWD|_PW$|_AUTH$)/;
 /** A variable name within this edit distance of a known name is reported as a misspelling. */
 const MAX_TYPOS = 2;
+const PREFIX = 'SMALTI';
 
 /**
  * Finds empty and misspelled `SMALTI_*` variables, and returns a warning for each. Variables that resemble no setting belong to other
@@ -38,7 +39,7 @@ export function checkEnvironment(environment: Environment, hasPassword: boolean)
 }
 
 function intendedVariable(name: string): string | undefined {
-  if (INJECTED.test(name)) return undefined;
+  if (!mayHavePrefix(name) || INJECTED.test(name)) return undefined;
   // A short name is close to many others: SMALTI_CI is not a misspelling of SMALTI_ID.
   const near = VARIABLES.find((known) => isWithin(name, known, known.length > 13 ? MAX_TYPOS : 1));
   if (near !== undefined) return near;
@@ -46,6 +47,15 @@ function intendedVariable(name: string): string | undefined {
   return name === 'SMALTI_ADMIN_TOKEN'
     ? SETTINGS.adminToken.variable
     : VARIABLES.find((known) => known === `${name}_FILE` && known.includes('TLS'));
+}
+
+/**
+ * Returns false for most variables of other programs, which then need no comparison with every known name. A typo removes at most one
+ * letter of the prefix, and shifts the others by at most one place.
+ */
+function mayHavePrefix(name: string): boolean {
+  const start = name.slice(0, PREFIX.length + MAX_TYPOS);
+  return [...PREFIX].filter((letter) => !start.includes(letter)).length <= MAX_TYPOS;
 }
 
 /** Returns true if at most `typos` insertions, deletions, replacements or swaps turn `a` into `b`. */
