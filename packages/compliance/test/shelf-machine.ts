@@ -41,6 +41,8 @@ export interface Bugs {
   readonly snapshotsMove?: boolean;
   /** Installs a snapshot without clearing the old state. */
   readonly installsOver?: boolean;
+  /** Keeps views of a cursor's bytes without copying them. */
+  readonly keepsCursorBytes?: boolean;
   /** The count of puts is not in the snapshot. */
   readonly forgetsCount?: boolean;
 }
@@ -161,7 +163,15 @@ export class ShelfMachine implements SnapshotStateMachine<ShelfCommand, string, 
   }
 
   emptySnapshot(_version?: number): Snapshot {
-    return new ShelfSnapshot([]);
+    const snapshot: Snapshot = new ShelfSnapshot([]);
+    if (!this.#bugs.keepsCursorBytes) return snapshot;
+    snapshot.appendFrom = (item) => {
+      while (item.next()) {
+        const key = item.keyBytes.slice(item.keyFrom, item.keyTo);
+        snapshot.append([{ key, value: item.valueBytes.subarray(item.valueFrom, item.valueTo) }]);
+      }
+    };
+    return snapshot;
   }
 
   installSnapshot(snapshot: Snapshot): void {

@@ -100,6 +100,7 @@ describe('the state machine suite', () => {
     ['throws an error other than RejectCommand', { throwsOtherError: true }, 'poison'],
     ['has snapshots that change', { snapshotsMove: true }, 'snapshot-held'],
     ['installs over its existing state', { installsOver: true }, 'snapshot-install'],
+    ['keeps the bytes of a cursor', { keepsCursorBytes: true }, 'snapshot-install'],
     ['forgets a part of its state', { forgetsCount: true }, 'snapshot-install'],
   ])('detects a machine that %s', async (_, bugs, id) => {
     expect(await failure(bugs, id)).toMatch(new RegExp(`^ComplianceError: state-machine/${id}, seed \\d: `));

@@ -163,6 +163,7 @@ export {
 } from './machine/checked-machine.ts';
 export { CheckedSnapshot, type SnapshotOrigin } from './machine/checked-snapshot.ts';
 export type { CheckpointView, ItemChange, KeyPosition } from './machine/checkpoint-view.ts';
+export { type ItemCursor, itemCursor } from './machine/item-cursor.ts';
 export {
   decodeMachineVersion,
   encodeMachineVersion,

@@ -62,6 +62,11 @@ describe('a restart with a checkpoint of three items', () => {
       'append of the snapshot from emptySnapshot of names returned a promise',
       withSnapshot('emptySnapshot', { append: rejected }),
     ],
+    ['returned before its cursor had ended', withSnapshot('emptySnapshot', { appendFrom() {} })],
+    [
+      'finishAppending of the snapshot from emptySnapshot of names returned undefined',
+      withSnapshot('emptySnapshot', { finishAppending() {} }),
+    ],
     ['names has 0 items, but the checkpoint', withSnapshot('emptySnapshot', { append() {} })],
     [
       'names has 4 items, but the checkpoint',

@@ -20,6 +20,7 @@ import type { StateMachineFactory } from './factory.ts';
 import type { Step } from './history.ts';
 
 const QUERIES = 100;
+const MAX_FINISHING_CALLS = 100_000;
 /** A cache that holds all chunks of a test. */
 export const CACHE_BYTES = 1 << 24;
 
@@ -160,9 +161,13 @@ export class Replica<C, Q, R> {
     const snapshot = this.snapshots.emptySnapshot(version);
     for (let at = 0; at < items.length; ) {
       const next = items.slice(at, at + count());
-      snapshot.append(next);
+      if (snapshot.appendFrom !== undefined && at % 2 === 0) appendInPlace(snapshot, next);
+      else snapshot.append(next);
       at += next.length;
     }
+    // Half of the snapshots stay unfinished, because an install must do any work that is left.
+    for (let calls = 1; items.length % 2 === 0 && snapshot.finishAppending?.() === false; calls++)
+      check(calls < MAX_FINISHING_CALLS, `finishAppending has not returned true after ${calls} calls`);
     return snapshot;
   }
 
@@ -241,4 +246,25 @@ export function showItem({ key, value }: SnapshotItem): string {
 export function compareKeys(a: Uint8Array, b: Uint8Array): number {
   const at = a.findIndex((byte, i) => byte !== b[i]);
   return at === -1 ? a.length - b.length : (a[at] ?? 0) - (b[at] ?? -1);
+}
+
+/** Passes the items to `appendFrom` in one buffer, as a chunk holds them, and then overwrites that buffer. */
+function appendInPlace(snapshot: Snapshot, items: readonly SnapshotItem[]): void {
+  const bytes = Uint8Array.from(items.flatMap(({ key, value }) => [0xee, ...key, 0xee, ...value]));
+  const left = [...items];
+  const cursor = {
+    ...{ keyBytes: bytes, keyFrom: 0, keyTo: 0, valueBytes: bytes, valueFrom: 0, valueTo: 0 },
+    next(): boolean {
+      const item = left.shift();
+      if (item === undefined) return false;
+      cursor.keyFrom = cursor.valueTo + 1;
+      cursor.keyTo = cursor.keyFrom + item.key.length;
+      cursor.valueFrom = cursor.keyTo + 1;
+      cursor.valueTo = cursor.valueFrom + item.value.length;
+      return true;
+    },
+  };
+  snapshot.appendFrom?.(cursor);
+  check(left.length === 0, 'appendFrom returned before its cursor had ended');
+  bytes.fill(0xee);
 }

@@ -1,5 +1,6 @@
 import { ByteReader, DecodeError } from '../codec/byte-reader.ts';
 import type { ByteWriter } from '../codec/byte-writer.ts';
+import type { ItemCursor } from '../machine/item-cursor.ts';
 import type { PartName } from '../storage/snapshot-store.ts';
 import { NAME_BYTES, nameFromBytes, nameToBytes } from './part-name.ts';
 
@@ -51,11 +52,24 @@ export class Leaf {
   readonly #bytes: Uint8Array;
   /** The offset of each inline entry, and the complement of its index in `splits` for each other entry. */
   #places: number[] | undefined;
+  /** The offset of the last entry. */
+  readonly #lastAt: number;
 
-  constructor(bytes: Uint8Array, items: number, splits: readonly SplitEntry[]) {
+  constructor(bytes: Uint8Array, items: number, splits: readonly SplitEntry[], lastAt: number) {
     this.#bytes = bytes;
+    this.#lastAt = lastAt;
     this.items = items;
     this.splits = splits;
+  }
+
+  /** The first and the last key. The leaf must have no split items. */
+  get keyRange(): readonly [first: Uint8Array, last: Uint8Array] {
+    return [keyAt(this.#bytes, LEAF_HEAD), keyAt(this.#bytes, this.#lastAt)];
+  }
+
+  /** Returns a cursor over the items. The leaf must have no split items. */
+  cursor(): ItemCursor {
+    return new LeafCursor(this.#bytes);
   }
 
   get entries(): readonly LeafEntry[] {
@@ -71,6 +85,42 @@ export class Leaf {
     reader.skip(place);
     return { key: reader.raw(reader.varint() / 2), value: reader.bytes() };
   }
+}
+
+/** Reads a leaf that `readLeaf` has validated. */
+class LeafCursor implements ItemCursor {
+  readonly keyBytes: Uint8Array;
+  keyFrom = 0;
+  keyTo = 0;
+  readonly valueBytes: Uint8Array;
+  valueFrom = 0;
+  valueTo = 0;
+  readonly #reader: ByteReader;
+
+  constructor(bytes: Uint8Array) {
+    this.keyBytes = bytes;
+    this.valueBytes = bytes;
+    this.#reader = new ByteReader(bytes, LEAF_HEAD);
+  }
+
+  next(): boolean {
+    const reader = this.#reader;
+    if (reader.remaining === 0) return false;
+    const keyLength = reader.varint() >> 1;
+    this.keyFrom = reader.offset;
+    reader.skip(keyLength);
+    this.keyTo = reader.offset;
+    const valueLength = reader.varint();
+    this.valueFrom = reader.offset;
+    reader.skip(valueLength);
+    this.valueTo = reader.offset;
+    return true;
+  }
+}
+
+function keyAt(leaf: Uint8Array, offset: number): Uint8Array {
+  const reader = new ByteReader(leaf, offset);
+  return reader.raw(reader.varint() / 2);
 }
 
 /** A decoded chunk. `level` is 0 for a leaf; an inner node is one level above its children. */
@@ -145,8 +195,9 @@ function readLeaf(bytes: Uint8Array, reader: ByteReader): Leaf {
   // The offsets of the previous key. Keys are compared in place to avoid allocations.
   let before = -1;
   let beforeEnd = -1;
+  let at: number;
   do {
-    const at = reader.offset;
+    at = reader.offset;
     const head = reader.varint();
     if (head % 2 === 0) {
       const key = reader.offset;
@@ -163,7 +214,7 @@ function readLeaf(bytes: Uint8Array, reader: ByteReader): Leaf {
     }
     items += 1;
   } while (reader.remaining > 0);
-  return new Leaf(bytes, items, splits);
+  return new Leaf(bytes, items, splits, at);
 }
 
 function readSplit(reader: ByteReader, at: number): SplitEntry {

@@ -1,16 +1,22 @@
 import { compareBytes } from '../codec/compare-bytes.ts';
+import type { ItemCursor } from '../machine/item-cursor.ts';
 import type { SnapshotItem } from '../machine/state-machine.ts';
 import type { Hasher } from '../ports/hasher.ts';
 import type { PartName } from '../storage/snapshot-store.ts';
 import { DamagedPart } from './damaged-part.ts';
 import { type CheckedPart, checkPart, type ExpectedPart, type SplitPart } from './expected-part.ts';
 import type { CheckpointFormat } from './format.ts';
-import type { LeafEntry } from './part-codec.ts';
+import type { Leaf } from './part-codec.ts';
 import { joinedItem, mustSplit } from './split-item.ts';
 import type { Tree } from './tree-builder.ts';
 
-/** One step of a walk: a request for the bytes of some chunks, or items in canonical order. */
-export type WalkStep = { readonly get: readonly PartName[] } | { readonly items: readonly SnapshotItem[] };
+/**
+ * One step of a walk: a request for the bytes of some chunks, or items in canonical order. If the step has `cursor`, that reads the same
+ * items in place, and `items` creates them only on demand.
+ */
+export type WalkStep =
+  | { readonly get: readonly PartName[] }
+  | { readonly items: readonly SnapshotItem[]; cursor?(): ItemCursor };
 
 /**
  * A walk in progress. After a `get`, resume it with the bytes of each chunk in order, using null for a missing chunk. After `items`,
@@ -38,6 +44,25 @@ export function* walkTree(tree: Tree, format: CheckpointFormat, hasher: Hasher):
   yield* walker.walk([{ kind: 'node', name: top, level: null, items, bytes }]);
 }
 
+/** The items of a leaf that has no split items. */
+class LeafStep {
+  readonly #leaf: Leaf;
+  #items: readonly SnapshotItem[] | undefined;
+
+  constructor(leaf: Leaf) {
+    this.#leaf = leaf;
+  }
+
+  get items(): readonly SnapshotItem[] {
+    this.#items ??= this.#leaf.entries as readonly SnapshotItem[];
+    return this.#items;
+  }
+
+  cursor(): ItemCursor {
+    return this.#leaf.cursor();
+  }
+}
+
 class TreeWalker {
   readonly #format: CheckpointFormat;
   readonly #hasher: Hasher;
@@ -52,7 +77,7 @@ class TreeWalker {
     for (let at = 0; at < nodes.length; at += MAX_BATCH_PARTS) {
       const some = nodes.slice(at, at + MAX_BATCH_PARTS);
       for (const [i, { part, below }] of (yield* this.#get(some)).entries()) {
-        if (part.kind === 'leaf') yield* this.#leaf(some[i] as ExpectedPart, part.entries, below);
+        if (part.kind === 'leaf') yield* this.#leaf(some[i] as ExpectedPart, part, below);
         else yield* this.walk(below);
       }
     }
@@ -62,19 +87,19 @@ class TreeWalker {
    * Yields a leaf's items in groups. Yielding all items at once could hold many large items in memory, and yielding them singly would
    * mean a separate wait for each item.
    */
-  *#leaf(leaf: ExpectedPart, entries: readonly LeafEntry[], below: readonly ExpectedPart[]): Walk {
+  *#leaf(leaf: ExpectedPart, part: Leaf, below: readonly ExpectedPart[]): Walk {
     if (below.length === 0) {
       // Decoding has checked the order within the leaf, so only its first key needs checking.
-      const items = entries as readonly SnapshotItem[];
-      this.#follows(leaf, items[0] as SnapshotItem);
-      this.#last = (items.at(-1) as SnapshotItem).key;
-      yield { items };
+      const [first, last] = part.keyRange;
+      this.#follows(leaf, first);
+      this.#last = last;
+      yield new LeafStep(part);
       return;
     }
     const split = (below as readonly SplitPart[])[Symbol.iterator]();
     let group: (SnapshotItem | SplitPart)[] = [];
     let bytes = 0;
-    for (const entry of entries) {
+    for (const entry of part.entries) {
       const one = 'key' in entry ? entry : (split.next().value as SplitPart);
       const length = 'length' in one ? one.length : 0;
       if (bytes > 0 && bytes + length > GROUP_BYTES) {
@@ -93,13 +118,13 @@ class TreeWalker {
     const joined = (yield* this.#splits(tops))[Symbol.iterator]();
     const items = group.map((one) => ('kind' in one ? (joined.next().value as SnapshotItem) : one));
     for (const item of items) {
-      this.#follows(leaf, item);
+      this.#follows(leaf, item.key);
       this.#last = item.key;
     }
     yield { items };
   }
 
-  #follows(leaf: ExpectedPart, { key }: SnapshotItem): void {
+  #follows(leaf: ExpectedPart, key: Uint8Array): void {
     if (this.#last === null || compareBytes(this.#last, key) < 0) return;
     throw new DamagedPart(leaf.name, 'its items are not sorted by key');
   }

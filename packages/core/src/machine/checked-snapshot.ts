@@ -1,6 +1,9 @@
 import { isBytes, missingMethod, synchronous, wrongResult } from '../plugin/returned-values.ts';
 import type { CheckpointView } from './checkpoint-view.ts';
+import type { ItemCursor } from './item-cursor.ts';
 import type { Snapshot, SnapshotItem, SnapshotSpan } from './state-machine.ts';
+
+type Method = Exclude<keyof Snapshot, 'length' | 'isPaged'>;
 
 /** Where a snapshot comes from. */
 export interface SnapshotOrigin {
@@ -17,6 +20,7 @@ export class CheckedSnapshot implements Snapshot {
   /** The state machine's own object. */
   readonly inner: Snapshot;
   declare readonly spans?: () => Iterable<SnapshotSpan>;
+  declare readonly appendFrom?: (items: ItemCursor) => void;
   readonly #origin: SnapshotOrigin;
   #isReleased = false;
 
@@ -27,6 +31,7 @@ export class CheckedSnapshot implements Snapshot {
     this.inner = inner;
     this.#origin = origin;
     if (inner.spans !== undefined) this.spans = () => this.#spans();
+    if (inner.appendFrom !== undefined) this.appendFrom = (items) => this.#appendFrom(items);
   }
 
   get length(): number {
@@ -59,6 +64,13 @@ export class CheckedSnapshot implements Snapshot {
     return items;
   }
 
+  finishAppending(): boolean {
+    if (this.#open().finishAppending === undefined) return true;
+    const isFinished = this.#call('finishAppending');
+    if (typeof isFinished === 'boolean') return isFinished;
+    throw wrongResult(this.#nameOf('finishAppending'), isFinished, 'true or false');
+  }
+
   append(items: readonly SnapshotItem[]): void {
     this.#call('append', items);
   }
@@ -86,6 +98,11 @@ export class CheckedSnapshot implements Snapshot {
     this.#origin.released(this, failure);
   }
 
+  #appendFrom(items: ItemCursor): void {
+    this.#call('appendFrom', items);
+    if (items.next()) throw new Error(`${this.#nameOf('appendFrom')} returned before its cursor had ended`);
+  }
+
   *#spans(): Generator<SnapshotSpan, void> {
     const spans = this.#call('spans') as Iterable<SnapshotSpan>;
     if (typeof spans?.[Symbol.iterator] !== 'function')
@@ -97,7 +114,7 @@ export class CheckedSnapshot implements Snapshot {
     }
   }
 
-  #call(method: 'items' | 'append' | 'release' | 'spans' | 'stored', ...args: unknown[]): unknown {
+  #call(method: Method, ...args: unknown[]): unknown {
     const inner = this.#open();
     if (typeof inner[method] !== 'function') throw missingMethod(this.#nameOf(method));
     return synchronous(Reflect.apply(inner[method], inner, args), this.#nameOf(method));

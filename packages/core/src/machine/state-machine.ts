@@ -3,6 +3,7 @@ import type { PluginDescriptor } from '../plugin/descriptor.ts';
 import type { Cursor } from '../vocabulary/cursor.ts';
 import type { GroupId, NetworkId } from '../vocabulary/ids.ts';
 import type { CheckpointView } from './checkpoint-view.ts';
+import type { ItemCursor } from './item-cursor.ts';
 
 /** The context of an applied entry. Every field is the same on every replica. */
 export interface ApplyContext {
@@ -187,6 +188,16 @@ export interface Snapshot {
   items(from: number, to: number): readonly SnapshotItem[];
   /** Appends items, whose keys must be greater than all existing keys. The runtime uses this to build a snapshot for installation. */
   append(items: readonly SnapshotItem[]): void;
+  /**
+   * Like `append`, and faster for millions of small items, because they are read in place. The cursor's items are sorted. The method must read
+   * all of them, and copy the bytes that it keeps. The runtime may use both methods in one load.
+   */
+  appendFrom?(items: ItemCursor): void;
+  /**
+   * Does about a millisecond of the work that appending has deferred, such as sorting an index, and returns true once none is left.
+   * After the last item, the runtime calls this in time slices until it returns true. `installSnapshot` must do any work that is left.
+   */
+  finishAppending?(): boolean;
   /** Frees the snapshot's resources. The runtime calls it once. */
   release(): void;
   /**

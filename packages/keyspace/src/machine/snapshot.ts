@@ -1,5 +1,13 @@
-import { DecodeError, type Snapshot, type SnapshotItem, type SnapshotSpan } from '@smalti/core';
+import {
+  DecodeError,
+  type ItemCursor,
+  itemCursor,
+  type Snapshot,
+  type SnapshotItem,
+  type SnapshotSpan,
+} from '@smalti/core';
 import { CollectionLoader } from '../storage/items/collection-loader.ts';
+import { DeadlineLoader } from '../storage/items/deadline-loader.ts';
 import {
   databaseOf,
   holdsStrings,
@@ -11,14 +19,20 @@ import {
   stringSection,
   TIME,
 } from '../storage/items/sections.ts';
-import { LASTS } from '../storage/items/value.ts';
+import { currentSection, currentValue } from '../storage/items/value.ts';
 import { emptyState, type StateContent } from '../storage/state.ts';
-import { Latin1Reader, Latin1Writer, latin1Of } from '../storage/values/latin1-bytes.ts';
+import { Latin1Reader, Latin1Writer } from '../storage/values/latin1-bytes.ts';
 import { isDatabase, type KvContent } from './databases.ts';
 
 /** Machine version 3 introduced collections. Version 4 introduced streams, and databases other than 0. */
 const WITH_COLLECTIONS = 3;
 const WITH_DATABASES = 4;
+
+/** The database whose items are being appended, and the loader for the expiries of its keys. */
+interface Target {
+  readonly database: StateContent;
+  readonly keyExpiries: DeadlineLoader;
+}
 
 /**
  * The state as snapshot items: one for the group time (omitted if it is 0) and one per string. Each collection has a header item and one
@@ -29,11 +43,13 @@ export class KvSnapshot implements Snapshot {
   #content: KvContent;
   /** Null until items are read, and again after items were appended. */
   #sections: readonly Section[] | null = null;
-  /** The section of the last item that was appended, and that item's key if that section holds collections. */
+  /** The section of the last item that was appended. */
   #section = TIME;
-  #last = '';
   /** The loader for the database whose collections are being appended. */
   #collectionLoader: CollectionLoader | null = null;
+  #target: Target | null = null;
+  /** The loaders of all expiry indexes so far. */
+  #expiryLoaders: DeadlineLoader[] = [];
 
   /** @param content the state to expose, or, for an empty snapshot, the version of the items that will be appended. */
   constructor(content: KvContent | number) {
@@ -43,9 +59,9 @@ export class KvSnapshot implements Snapshot {
 
   /** @throws DecodeError if the items are incomplete. */
   get content(): KvContent {
-    const content = this.#settled();
-    if (this.#collectionLoader?.lacksEntries) throw new DecodeError('a collection without entries', 0);
-    return content;
+    this.#endSection();
+    while (!this.finishAppending());
+    return this.#content;
   }
 
   get length(): number {
@@ -76,20 +92,36 @@ export class KvSnapshot implements Snapshot {
 
   /** @throws DecodeError if the items are invalid for this machine, or out of order. */
   append(items: readonly SnapshotItem[]): void {
+    this.appendFrom(itemCursor(items));
+  }
+
+  /** @throws DecodeError like {@link append}. */
+  appendFrom(item: ItemCursor): void {
     this.#sections = null;
-    for (const item of items) {
-      const { key, value } = item;
-      const section = key[0] ?? TIME;
+    for (let hasMore = item.next(); hasMore; ) {
+      const section = currentSection(item);
       if (section === TIME || (section > MAIN_STRINGS && this.#version < WITH_COLLECTIONS)) {
         // Group time appears once, before all keys.
         if (this.#section !== TIME || this.#content.time !== 0) throw disorder();
-        this.#content = { ...this.#content, time: decodeTime(key, value) };
+        this.#content = { ...this.#content, time: decodeTime(item) };
+        hasMore = item.next();
         continue;
       }
-      if (section !== this.#section) this.#enter(section);
-      if (this.#collectionLoader === null) this.#appendString(item);
-      else this.#appendCollection(key, value);
+      const { database, keyExpiries } = (section === this.#section && this.#target) || this.#enter(section);
+      if (this.#collectionLoader === null) {
+        if (!database.items.precedes(item)) throw disorder();
+        hasMore = database.items.appendFrom(item, keyExpiries);
+      } else {
+        if (!this.#collectionLoader.add(item)) throw disorder();
+        hasMore = item.next();
+      }
     }
+  }
+
+  /** Builds the expiry indexes, which are ordered by time and so need all items first. */
+  finishAppending(): boolean {
+    this.#collectionLoader?.settle();
+    return this.#expiryLoaders.every((loader) => loader.finish());
   }
 
   release(): void {
@@ -97,6 +129,8 @@ export class KvSnapshot implements Snapshot {
     for (const { items } of [main, system, ...others.values()]) items.release();
     this.#sections = null;
     this.#collectionLoader = null;
+    this.#target = null;
+    this.#expiryLoaders = [];
     this.#content = emptyContent();
   }
 
@@ -109,57 +143,50 @@ export class KvSnapshot implements Snapshot {
     return this.#sections;
   }
 
-  /** Returns the content, including everything appended so far. */
+  /** Returns the content, including all items appended so far. Its expiry indexes may be incomplete. */
   #settled(): KvContent {
     this.#collectionLoader?.settle();
     return this.#content;
   }
 
+  /** @throws DecodeError if the last collection is incomplete. */
+  #endSection(): void {
+    this.#collectionLoader?.settle();
+    if (this.#collectionLoader?.lacksEntries) throw new DecodeError('a collection without entries', 0);
+  }
+
   /** Ends the current section, and begins a later one. */
-  #enter(section: number): void {
+  #enter(section: number): Target {
     if (section > SYSTEM && (this.#version < WITH_DATABASES || !isDatabase(databaseOf(section))))
       throw new DecodeError('an item of an unknown database', 0);
     if (section < this.#section) throw disorder();
-    const { others } = this.content;
-    if (section > SYSTEM && !others.has(databaseOf(section))) others.set(databaseOf(section), emptyState());
+    this.#endSection();
     this.#section = section;
-    this.#collectionLoader = holdsStrings(section)
-      ? null
-      : new CollectionLoader(this.#database, this.#version);
-  }
-
-  /** The database that the current section belongs to. */
-  get #database(): StateContent {
     const { main, system, others } = this.#content;
-    return this.#section <= MAIN ? main : (others.get(databaseOf(this.#section)) ?? system);
-  }
-
-  #appendString(item: SnapshotItem): void {
-    const { items, deadlines } = this.#database;
-    if (!items.append(this.#section === MAIN_STRINGS ? item : asOfDatabase0(item))) throw disorder();
-    if (item.value[0] === LASTS) return;
-    const key = latin1Of(item.key, 1);
-    const at = items.expiry(key) ?? null;
-    if (at !== null) deadlines.set({ at, key }, undefined);
-  }
-
-  #appendCollection(key: Uint8Array, value: Uint8Array): void {
-    const text = latin1Of(key, 0);
-    if (text <= this.#last) throw disorder();
-    this.#last = text;
-    this.#collectionLoader?.add(text, key, value);
+    if (section > SYSTEM && !others.has(databaseOf(section))) others.set(databaseOf(section), emptyState());
+    const database = section <= MAIN ? main : (others.get(databaseOf(section)) ?? system);
+    // The strings and the collections of a database share one index.
+    if (this.#target?.database !== database) {
+      this.#target = { database, keyExpiries: new DeadlineLoader(database.deadlines) };
+      this.#expiryLoaders.push(this.#target.keyExpiries);
+    }
+    this.#collectionLoader = null;
+    if (!holdsStrings(section)) {
+      const fieldExpiries = database.collections.fieldExpiryLoader();
+      this.#expiryLoaders.push(fieldExpiries);
+      this.#collectionLoader = new CollectionLoader(
+        database,
+        this.#version,
+        this.#target.keyExpiries,
+        fieldExpiries,
+      );
+    }
+    return this.#target;
   }
 }
 
 function emptyContent(): KvContent {
   return { main: emptyState(), system: emptyState(), others: new Map(), time: 0 };
-}
-
-/** In memory, the keys of strings start with the section byte of database 0, whichever database they belong to. */
-function asOfDatabase0({ key, value }: SnapshotItem): SnapshotItem {
-  const copy = new Uint8Array(key);
-  copy[0] = MAIN_STRINGS;
-  return { key: copy, value };
 }
 
 function disorder(): DecodeError {
@@ -170,10 +197,10 @@ function timeItem(time: number): SnapshotItem {
   return { key: Uint8Array.of(TIME), value: new Latin1Writer(8).i64(BigInt(time)).finish() };
 }
 
-function decodeTime(key: Uint8Array, value: Uint8Array): number {
-  if (key.length !== 1 || key[0] !== TIME)
+function decodeTime(item: ItemCursor): number {
+  if (item.keyTo - item.keyFrom !== 1 || item.keyBytes[item.keyFrom] !== TIME)
     throw new DecodeError('an item does not belong to the key-value machine', 0);
-  const reader = new Latin1Reader(value);
+  const reader = new Latin1Reader(currentValue(item));
   const time = Number(reader.i64());
   reader.end();
   if (!Number.isSafeInteger(time) || time <= 0) throw new DecodeError('invalid group time', 0);

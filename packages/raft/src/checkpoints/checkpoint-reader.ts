@@ -6,6 +6,7 @@ import {
   DecodeError,
   type Entry,
   type Hasher,
+  type ItemCursor,
   openRoot,
   type PartName,
   type Scheduler,
@@ -92,20 +93,32 @@ export class CheckpointReader {
     throw this.#wrong('its configuration is invalid');
   }
 
-  *items(root: CheckpointRoot, name: string, take: (items: readonly SnapshotItem[]) => void): Steps<void> {
+  /** Passes a section's items to `take`, in order. Those that can be read in place go to `takeFrom` instead, if it is given. */
+  *items(
+    root: CheckpointRoot,
+    name: string,
+    take: (items: readonly SnapshotItem[]) => void,
+    takeFrom?: (items: ItemCursor) => void,
+  ): Steps<void> {
     const section = root.sections.find((each) => each.name === name);
     if (section === undefined) throw this.#wrong(`it has no section ${name}`);
     const walk: Walk = walkTree(section, root.format, this.#deps.hasher);
     let answer: WalkAnswer;
     for (let step = walk.next(); step.done !== true; step = walk.next(answer)) {
       if ('items' in step.value) {
-        take(step.value.items);
+        if (takeFrom !== undefined && step.value.cursor !== undefined) takeFrom(step.value.cursor());
+        else take(step.value.items);
         answer = undefined;
       } else {
         answer = yield* this.#get(step.value.get);
       }
       yield* this.#breathe();
     }
+  }
+
+  /** Calls `step` until it returns true, and yields to the event loop regularly. */
+  *repeat(step: () => boolean): Steps<void> {
+    while (!step()) yield* this.#breathe();
   }
 
   /** Converts an error for callers. An error about damage names the damaged chunk. */

@@ -12,7 +12,6 @@ import {
   SessionTableReader,
   SmaltiError,
   type Snapshot,
-  type SnapshotItem,
   type SnapshotStateMachine,
   StateSection,
   versionsOf,
@@ -96,7 +95,7 @@ export function* loadSteps(
     if (snapshot === null) {
       // Read the sections in the order in which they are fetched, because loading may overlap with fetching.
       snapshot = emptySnapshot(version, machine, reader.title);
-      yield* reader.items(root, StateSection.machine, appendTo(snapshot, reader));
+      yield* fill(snapshot, reader, root);
     }
     const sessions = new SessionTableReader();
     yield* reader.items(root, StateSection.sessions, (items) => sessions.add(items));
@@ -210,14 +209,22 @@ function emptySnapshot(version: number, machine: LoadDeps['machine'], title: str
   }
 }
 
-function appendTo(snapshot: Snapshot, { title }: CheckpointReader): (items: readonly SnapshotItem[]) => void {
-  return (items) => {
+/** Appends the state machine's items to its empty snapshot. */
+function* fill(snapshot: Snapshot, reader: CheckpointReader, root: CheckpointRoot): Steps<void> {
+  const call = <T>(method: keyof Snapshot, work: () => T): T => {
     try {
-      snapshot.append(items);
+      return work();
     } catch (error) {
-      throw machineError(`cannot load ${title}: append of the state machine's snapshot`, error);
+      throw machineError(`cannot load ${reader.title}: ${method} of the state machine's snapshot`, error);
     }
   };
+  yield* reader.items(
+    root,
+    StateSection.machine,
+    (items) => call('append', () => snapshot.append(items)),
+    snapshot.appendFrom && ((items) => call('appendFrom', () => snapshot.appendFrom?.(items))),
+  );
+  yield* reader.repeat(() => call('finishAppending', () => snapshot.finishAppending?.() ?? true));
 }
 
 function tooNew(title: string, why: string): SmaltiError {

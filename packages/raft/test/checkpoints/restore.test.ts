@@ -17,6 +17,7 @@ import {
   SmaltiError,
   StateSection,
   type Term,
+  textCodec,
 } from '@smalti/core';
 import { Simulation, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
@@ -168,6 +169,31 @@ describe('a loaded checkpoint', () => {
       expect(load).toThrow(expect.objectContaining({ code }));
       expect(machine.snapshotsAlive).toBe(0);
     }
+  });
+
+  it('is read in place by a snapshot that can do so, whose deferred work is done in time slices', async () => {
+    const world = await World.make();
+    const { store, machine, ports, sim } = world;
+    let [now, longestMs, stepsLeft, turnBegan] = [0, 0, 100, 0];
+    const empty = machine.emptySnapshot.bind(machine);
+    const values: string[] = [];
+    machine.emptySnapshot = (version) => ({
+      ...empty(version),
+      appendFrom(item) {
+        while (item.next())
+          values.push(textCodec.decode(item.valueBytes.subarray(item.valueFrom, item.valueTo)));
+      },
+      finishAppending() {
+        longestMs = Math.max(longestMs, ++now - turnBegan);
+        return --stepsLeft === 0;
+      },
+    });
+    const { root, anchor } = store.list[1] as PartStore['list'][number];
+    const deps = { ...ports, store, machine, clock: { now: () => now } };
+    loadCheckpoint(deps, { at: anchor, root }, () => {});
+    while (stepsLeft > 0 && sim.step()) turnBegan = now;
+    expect(values).toEqual(world.states[1]?.machine.words);
+    expect([stepsLeft, longestMs]).toEqual([0, 5]);
   });
 
   it('can be cancelled, and then releases everything', async () => {

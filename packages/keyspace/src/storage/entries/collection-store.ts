@@ -1,3 +1,4 @@
+import { DeadlineLoader } from '../items/deadline-loader.ts';
 import { type DeadlineSet, deadlineSet, type MapOf, mapOf } from '../ordered-map.ts';
 import { leavesOf } from '../tree/index.ts';
 import { type Collection, collectionMemory, expiryMemory } from './collection.ts';
@@ -89,6 +90,22 @@ export class CollectionStore {
     return before;
   }
 
+  /** Returns a loader for the index of hashes with expiring fields. See {@link append}. */
+  fieldExpiryLoader(): DeadlineLoader {
+    return new DeadlineLoader(this.#expiring);
+  }
+
+  /** Like {@link set}, and faster for a key that sorts after all others. The store is complete only once the loader has finished. */
+  append(key: string, collection: Collection, fieldExpiries: DeadlineLoader): void {
+    if (this.#records.append(key, collection)) {
+      this.#countSize(key, collection, 1);
+      if (collection.nextExpiry !== null) fieldExpiries.add(key, collection.nextExpiry);
+    } else {
+      while (!fieldExpiries.finish());
+      this.set(key, collection);
+    }
+  }
+
   /** Marks all current trees as shared, so that the next write to a tree copies it first. */
   share(): void {
     this.#generation = {};
@@ -100,9 +117,13 @@ export class CollectionStore {
     return new CollectionStore(this.#records.clone(), this.#expiring.clone(), this.#memory, this.#length);
   }
 
-  #count(key: string, collection: Collection, sign: 1 | -1): void {
+  #countSize(key: string, collection: Collection, sign: 1 | -1): void {
     this.#memory += sign * (collectionMemory(key, collection) + expiryMemory(key, collection));
     this.#length += sign * (1 + collection.size);
+  }
+
+  #count(key: string, collection: Collection, sign: 1 | -1): void {
+    this.#countSize(key, collection, sign);
     const { nextExpiry: at } = collection;
     if (at === null) return;
     if (sign === 1) this.#expiring.set({ at, key }, undefined);

@@ -136,6 +136,15 @@ export class OpenCollection implements Draft {
     return before === undefined || !isLive(before, this.#time);
   }
 
+  /** Like {@link set}, for loading a checkpoint: the member must sort after all others, and the change is not tracked. */
+  append(member: string, item: KvItem): void {
+    this.#write();
+    if (this.#entries instanceof Tree) {
+      this.#entries.append(member, item);
+      this.#remember(member, item);
+    } else this.set(member, item);
+  }
+
   /** Returns true if the collection may stay packed after `member` is set to `item`. */
   #staysSmall(member: string, item: KvItem): boolean {
     const { size } = this.#entries;

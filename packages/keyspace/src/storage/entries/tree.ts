@@ -40,6 +40,11 @@ export class Tree implements Entries {
     return this.#items.set(member, item);
   }
 
+  /** Like {@link set}, and faster if the member sorts after all others. */
+  append(member: string, item: KvItem): void {
+    if (!this.#items.append(member, item)) this.#items.set(member, item);
+  }
+
   /** Removes the member, and returns its item. */
   delete(member: string): KvItem | undefined {
     return this.#items.delete(member);

@@ -1,4 +1,4 @@
-import { DecodeError } from '@smalti/core';
+import { DecodeError, type ItemCursor } from '@smalti/core';
 import { DATA_TYPES, typeWithTag } from '../data-types.ts';
 import type { OpenCollection } from '../entries/open-collection.ts';
 import type { Type } from '../entries/types.ts';
@@ -6,7 +6,8 @@ import type { StateContent } from '../state.ts';
 import type { KvInteger } from '../values/integer.ts';
 import { Latin1Reader, latin1Of } from '../values/latin1-bytes.ts';
 import { entryPrefix, keyOfHead } from './collection-key.ts';
-import { readExpiry } from './value.ts';
+import type { DeadlineLoader } from './deadline-loader.ts';
+import { currentValue, readExpiry } from './value.ts';
 
 /** The collection whose items are being loaded. */
 interface Current {
@@ -17,6 +18,8 @@ interface Current {
   readonly key: string;
   /** The prefix of the item keys of the collection's entries. */
   readonly prefix: string;
+  /** The member of the last entry; null before the first. */
+  last: string | null;
   /** Null while all entries received so far have been written to the database that is being loaded. */
   open: OpenCollection | null;
 }
@@ -25,10 +28,22 @@ interface Current {
 export class CollectionLoader {
   readonly #content: StateContent;
   readonly #version: number;
+  readonly #keyExpiries: DeadlineLoader;
+  readonly #fieldExpiries: DeadlineLoader;
   #current: Current | null = null;
 
-  /** @param version is the machine version of the checkpoint. */
-  constructor(content: StateContent, version: number) {
+  /**
+   * @param version is the machine version of the checkpoint.
+   * @param keyExpiries receives the expiries of keys, and `fieldExpiries` the first expiry of each hash's fields.
+   */
+  constructor(
+    content: StateContent,
+    version: number,
+    keyExpiries: DeadlineLoader,
+    fieldExpiries: DeadlineLoader,
+  ) {
+    this.#keyExpiries = keyExpiries;
+    this.#fieldExpiries = fieldExpiries;
     this.#version = version;
     this.#content = content;
   }
@@ -39,22 +54,27 @@ export class CollectionLoader {
   }
 
   /**
-   * @param text the key as a latin1 string.
+   * Adds the cursor's current item. Returns false, and changes nothing, if its key does not sort after all others.
    * @throws DecodeError if the item is invalid at this position.
    */
-  add(text: string, key: Uint8Array, value: Uint8Array): void {
+  add(item: ItemCursor): boolean {
     const current = this.#current;
-    if (current !== null && text.startsWith(current.prefix)) {
+    if (current !== null && keyStartsWith(item, current.prefix)) {
+      const member = latin1Of(item.keyBytes, item.keyFrom + current.prefix.length, item.keyTo);
+      if (current.last !== null && member <= current.last) return false;
+      current.last = member;
       const { collections } = this.#content;
       current.open ??= collections.open(current.type, collections.get(current.key) ?? null, 0);
-      // Decode the member into a separate string: a slice of `text` would keep all of `text` in memory.
-      const member = latin1Of(key, current.prefix.length);
-      current.open.set(member, DATA_TYPES[current.type].load(member, value));
-      return;
+      current.open.append(member, DATA_TYPES[current.type].load(member, currentValue(item)));
+      return true;
     }
+    const head = latin1Of(item.keyBytes, item.keyFrom, item.keyTo);
+    if (current !== null && head < current.prefix) return false;
     this.settle();
     if (this.lacksEntries) throw new DecodeError('a collection without entries', 0);
-    this.#current = this.#begin(text, value);
+    this.#current = this.#begin(head, currentValue(item));
+    if (this.#current.at !== null) this.#keyExpiries.add(this.#current.key, this.#current.at);
+    return true;
   }
 
   /** Writes the entries received so far to the database that is being loaded. */
@@ -63,8 +83,7 @@ export class CollectionLoader {
     const collection = current?.open?.close(current.revision, current.at) ?? null;
     if (current === null || collection === null) return;
     current.open = null;
-    this.#content.collections.set(current.key, collection);
-    if (current.at !== null) this.#content.deadlines.set({ at: current.at, key: current.key }, undefined);
+    this.#content.collections.append(current.key, collection, this.#fieldExpiries);
   }
 
   #begin(text: string, value: Uint8Array): Current {
@@ -77,6 +96,12 @@ export class CollectionLoader {
     const at = readExpiry(reader);
     reader.end();
     const open = this.#content.collections.open(type, null, 0);
-    return { type, revision, at, key: keyOfHead(text), prefix: entryPrefix(text), open };
+    return { type, revision, at, key: keyOfHead(text), prefix: entryPrefix(text), last: null, open };
   }
+}
+
+function keyStartsWith({ keyBytes, keyFrom, keyTo }: ItemCursor, prefix: string): boolean {
+  if (keyTo - keyFrom < prefix.length) return false;
+  for (let i = 0; i < prefix.length; i++) if (keyBytes[keyFrom + i] !== prefix.charCodeAt(i)) return false;
+  return true;
 }

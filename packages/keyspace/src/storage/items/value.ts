@@ -1,4 +1,4 @@
-import { DecodeError, type SnapshotItem } from '@smalti/core';
+import { DecodeError, type ItemCursor, type SnapshotItem } from '@smalti/core';
 import { compact, type KvInteger } from '../values/integer.ts';
 import { expiryOf, type KvItem, textOf } from '../values/item.ts';
 import { Latin1Reader, Latin1Writer, latin1Of } from '../values/latin1-bytes.ts';
@@ -6,6 +6,9 @@ import { Latin1Reader, Latin1Writer, latin1Of } from '../values/latin1-bytes.ts'
 /** The first byte of an encoded value says whether it has an expiry. */
 export const LASTS = 0;
 export const EXPIRES = 1;
+/** The size of a value's header, without and with an expiry. */
+export const LASTS_HEAD = 1;
+export const EXPIRES_HEAD = 9;
 
 /** Builds a snapshot item for a string with an optional expiry. */
 export function textItem(prefix: string, key: string, item: KvItem): SnapshotItem {
@@ -23,6 +26,34 @@ export function decodeText(bytes: Uint8Array): KvItem {
   const at = readExpiry(reader);
   if (at === null) throw new DecodeError('invalid value', 0);
   return { at, value: reader.rest() };
+}
+
+/** Returns the section of the cursor's current item, which is the first byte of its key; 0 for an empty key. */
+export function currentSection({ keyBytes, keyFrom, keyTo }: ItemCursor): number {
+  return keyFrom < keyTo ? (keyBytes[keyFrom] as number) : 0;
+}
+
+/** Returns the key of the cursor's current string, without its section byte. */
+export function currentKey({ keyBytes, keyFrom, keyTo }: ItemCursor): string {
+  return latin1Of(keyBytes, keyFrom + 1, keyTo);
+}
+
+/** Returns the cursor's current value, without copying it. */
+export function currentValue({ valueBytes, valueFrom, valueTo }: ItemCursor): Uint8Array {
+  return new Uint8Array(valueBytes.buffer, valueBytes.byteOffset + valueFrom, valueTo - valueFrom);
+}
+
+/** Returns the expiry of the cursor's current string; null means never. @throws DecodeError if the value is invalid. */
+export function currentExpiry(item: ItemCursor): KvInteger | null {
+  const { valueBytes: bytes, valueFrom: from } = item;
+  const length = item.valueTo - from;
+  if (length >= LASTS_HEAD && bytes[from] === LASTS) return null;
+  // A time below 2^48 is exact as a number, and needs no reader.
+  if (length < EXPIRES_HEAD || bytes[from] !== EXPIRES || bytes[from + 7] !== 0 || bytes[from + 8] !== 0)
+    return readExpiry(new Latin1Reader(currentValue(item)));
+  let at = 0;
+  for (let i = 6; i > 0; i--) at = at * 0x100 + (bytes[from + i] as number);
+  return at;
 }
 
 /** Reads an expiry; null means never. */

@@ -1,9 +1,9 @@
-import type { SnapshotItem, SnapshotSpan } from '@smalti/core';
-import { EXPIRES, LASTS, textItem } from '../items/value.ts';
+import type { ItemCursor, SnapshotItem, SnapshotSpan } from '@smalti/core';
+import { EXPIRES, EXPIRES_HEAD, LASTS, LASTS_HEAD, textItem } from '../items/value.ts';
 import type { Generation } from '../tree/index.ts';
 import { compact, type KvInteger } from '../values/integer.ts';
 import { expiryOf, type KvItem, LONG_TEXT, textOf } from '../values/item.ts';
-import { type HostBuffer, lastingBytes, passingBytes, writeText } from '../values/latin1-bytes.ts';
+import { type HostBuffer, lastingBytes, latin1Of, passingBytes, writeText } from '../values/latin1-bytes.ts';
 
 /** The maximum number of entries in a block. */
 const MAX_BLOCK_ENTRIES = 64;
@@ -19,9 +19,6 @@ const HEAD_BYTES = 4;
 /** The first byte of an item's key. */
 const KEY = 1;
 const KEY_TEXT = String.fromCharCode(KEY);
-/** The size of a value's header, without and with an expiry. */
-const LASTS_HEAD = 1;
-const EXPIRES_HEAD = 9;
 /** The heap overhead of one pending write. */
 const NEWER_BYTES = 80;
 /**
@@ -225,32 +222,51 @@ export class Block {
     this.#write(i, item);
   }
 
-  /** Returns true if all keys in the block sort before `key`, which is the key of a snapshot item. */
-  isBefore(key: Uint8Array): boolean {
+  /** Returns true if all keys in the block sort before the cursor's current key. The keys' section bytes are ignored. */
+  precedes({ keyBytes, keyFrom, keyTo }: ItemCursor): boolean {
     const last = this.#size - 1;
     if (last < 0) return true;
     const bytes = this.#bytes;
     const from = this.#from(last);
     const length = this.#valueFrom(last) - from;
-    const shared = Math.min(key.length, length);
-    for (let i = 0; i < shared; i++) {
-      const difference = (key[i] as number) - (bytes[from + i] as number);
+    const shared = Math.min(keyTo - keyFrom, length);
+    for (let i = 1; i < shared; i++) {
+      const difference = (keyBytes[keyFrom + i] as number) - (bytes[from + i] as number);
       if (difference !== 0) return difference > 0;
     }
-    return key.length > length;
+    return keyTo - keyFrom > length;
   }
 
-  /** Appends a snapshot item that has a short value. */
-  append(key: Uint8Array, value: Uint8Array): void {
+  /**
+   * Appends the cursor's current item, whose value must be valid. After the last one, call {@link indexKeys} before any lookup.
+   * @param textFrom the offset of the item's text, which follows the value's header.
+   */
+  appendCurrent(item: ItemCursor, textFrom: number): void {
     this.#span = null;
     this.#settle();
     const size = this.#size;
-    const from = this.#open(size, key.length, value.length);
+    const isLong = item.valueTo - textFrom >= LONG_TEXT;
+    const packedTo = isLong ? textFrom : item.valueTo;
+    const from = this.#from(size);
+    const valueFrom = from + item.keyTo - item.keyFrom;
+    const end = valueFrom + packedTo - item.valueFrom;
+    if (end > this.#bytes.length) this.#move(from, end - from);
     const bytes = this.#bytes;
-    for (let i = 0; i < key.length; i++) bytes[from + i] = key[i] as number;
-    copyShort(value, bytes, from + key.length);
-    this.#came(size);
-    this.#long?.push(undefined);
+    // Every database stores its keys with the section byte of database 0.
+    bytes[from] = KEY;
+    copyShort(item.keyBytes, item.keyFrom + 1, item.keyTo, bytes, from + 1);
+    copyShort(item.valueBytes, item.valueFrom, packedTo, bytes, valueFrom);
+    this.#places[2 * size + 1] = valueFrom;
+    this.#places[2 * size + 2] = end;
+    this.#size++;
+    if (isLong) this.#long ??= new Array<string | undefined>(size).fill(undefined);
+    this.#long?.push(isLong ? latin1Of(item.valueBytes, textFrom, item.valueTo) : undefined);
+  }
+
+  /** Computes the common prefix of the keys, and their heads. */
+  indexKeys(): void {
+    this.#settle();
+    this.#share(this.#alikeAt(0, this.#size - 1));
   }
 
   /** Replaces the value of the entry at index `i`. */
@@ -294,7 +310,7 @@ export class Block {
     this.#bytes.copy(part.#bytes, 0, start, end);
     for (let i = 2 * from; i <= 2 * to; i++) part.#places[i - 2 * from] = (this.#places[i] as number) - start;
     part.#size = to - from;
-    part.#share(part.#alikeAt(0, part.#size - 1));
+    part.indexKeys();
     part.#long = this.#long?.slice(from, to) ?? null;
     return part;
   }
@@ -315,7 +331,7 @@ export class Block {
     next.#bytes.copy(all.#bytes, start, 0, next.bytes);
     for (let i = 0; i <= 2 * next.#size; i++) all.#places[2 * size + i] = start + (next.#places[i] as number);
     all.#size += next.#size;
-    all.#share(all.#alikeAt(0, all.#size - 1));
+    all.indexKeys();
     if (this.#long === null && next.#long === null) return all;
     all.#long = Array.from({ length: all.#size }, (_, i) =>
       i < size ? this.#long?.[i] : next.#long?.[i - size],
@@ -498,14 +514,14 @@ function valueBytes(item: KvItem): number {
 
 function followedBy(head: Uint8Array, text: string): Uint8Array {
   const bytes = lastingBytes(head.length + text.length);
-  copyShort(head, bytes, 0);
+  copyShort(head, 0, head.length, bytes, 0);
   writeText(bytes, text, head.length);
   return bytes;
 }
 
-/** Like `Uint8Array.set`, but copies a few bytes in a loop, which is faster than the call. */
-function copyShort(from: Uint8Array, to: Uint8Array, at: number): void {
-  const { length } = from;
-  if (length > 64) to.set(from, at);
-  else for (let i = 0; i < length; i++) to[at + i] = from[i] as number;
+/** Copies a range of `source` to the offset `at`. A few bytes are copied in a loop, which is faster than a call of `set`. */
+function copyShort(source: Uint8Array, from: number, to: number, target: Uint8Array, at: number): void {
+  const length = to - from;
+  if (length > 40) target.set(new Uint8Array(source.buffer, source.byteOffset + from, length), at);
+  else for (let i = 0; i < length; i++) target[at + i] = source[from + i] as number;
 }

@@ -1,9 +1,8 @@
-import { invariant, type SnapshotItem, type SnapshotSpan } from '@smalti/core';
-import { decodeText, LASTS } from '../items/value.ts';
+import { type ItemCursor, invariant, itemCursor, type SnapshotItem, type SnapshotSpan } from '@smalti/core';
+import { currentExpiry, currentKey, currentSection, EXPIRES_HEAD, LASTS_HEAD } from '../items/value.ts';
 import { Generation, leavesOf, OrderedTree, textOrder } from '../tree/index.ts';
 import type { KvInteger } from '../values/integer.ts';
-import { expiryOf, type KvItem, LONG_TEXT, memoryOf, textOf } from '../values/item.ts';
-import { latin1Of } from '../values/latin1-bytes.ts';
+import { expiryOf, type KvItem, memoryOf, textOf } from '../values/item.ts';
 import { Block } from './block.ts';
 import { ItemReader } from './item-reader.ts';
 
@@ -120,22 +119,46 @@ export class PackedMap {
   /**
    * Appends a snapshot item. Returns false, and changes nothing, if its key does not sort after all others.
    * @throws DecodeError if its value is invalid.
+   * @deprecated Use {@link appendFrom}.
    */
-  append({ key, value }: SnapshotItem): boolean {
-    const stretch = this.#toWrite(this.#lastStretch());
-    const { block } = stretch;
-    if (!block.isBefore(key)) return false;
-    if (value[0] !== LASTS || value.length > LONG_TEXT) {
-      const [text, item] = [latin1Of(key, 1), decodeText(value)];
-      this.#memory += memoryOf(text.length, textOf(item).length, expiryOf(item) !== null);
-      this.#insert(stretch, block.size, text, item);
-      return true;
+  append(item: SnapshotItem): boolean {
+    const cursor = itemCursor([item]);
+    return cursor.next() && this.precedes(cursor) && !this.appendFrom(cursor, { add() {} });
+  }
+
+  /** Returns true if all keys sort before the cursor's current key. */
+  precedes(item: ItemCursor): boolean {
+    return this.#lastStretch().block.precedes(item);
+  }
+
+  /**
+   * Appends the cursor's current item, which all keys must {@link precedes | precede}, and the further items of its section. Returns true if
+   * the cursor has stopped at an item of another section, and false if it has ended.
+   *
+   * @param expiries receives the expiring keys.
+   * @throws DecodeError if a value is invalid. The map is then unusable.
+   */
+  appendFrom(item: ItemCursor, expiries: { add(key: string, at: KvInteger): void }): boolean {
+    const section = currentSection(item);
+    let { block } = this.#toWrite(this.#lastStretch());
+    let [count, memory, hasMore] = [0, 0, true];
+    for (; hasMore && currentSection(item) === section; hasMore = item.next()) {
+      const at = currentExpiry(item);
+      if (at !== null) expiries.add(currentKey(item), at);
+      if (block.isFull) {
+        block.indexKeys();
+        block = this.#after(this.#lastStretch(), currentKey(item));
+      }
+      const textFrom = item.valueFrom + (at === null ? LASTS_HEAD : EXPIRES_HEAD);
+      block.appendCurrent(item, textFrom);
+      memory += memoryOf(item.keyTo - item.keyFrom - 1, item.valueTo - textFrom, at !== null);
+      count++;
     }
-    this.#memory += memoryOf(key.length - 1, value.length - 1, false);
-    this.#size++;
+    block.indexKeys();
+    this.#size += count;
+    this.#memory += memory;
     this.#changes++;
-    (block.isFull ? this.#after(stretch, latin1Of(key, 1)) : block).append(key, value);
-    return true;
+    return hasMore;
   }
 
   /** Iterates from `from`, which need not exist. Concurrent writes are allowed: a key is yielded if it exists when it is reached. */

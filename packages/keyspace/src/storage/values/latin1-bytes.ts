@@ -159,9 +159,9 @@ export class Latin1Writer {
   }
 }
 
-/** Decodes the bytes from `from` to the end as a latin1 string, without allocating a reader. */
-export function latin1Of(bytes: Uint8Array, from: number): string {
-  return latin1Slice.call(bytes, from, bytes.length);
+/** Decodes the bytes from `from` up to, but excluding, `to` as a latin1 string, without allocating a reader. */
+export function latin1Of(bytes: Uint8Array, from: number, to = bytes.length): string {
+  return latin1Slice.call(bytes, from, to);
 }
 
 /** This method accepts any `Uint8Array`, not only a `Buffer`. */

@@ -62,8 +62,8 @@ export const COLLECTIONS: readonly Bug[] = [
       what: 'The pending entries of a stream are dropped when a checkpoint is loaded',
       seed: 8,
       file: 'packages/keyspace/src/storage/items/collection-loader.ts',
-      find: '      current.open.set(member, ',
-      replace: "      if (current.type !== 'stream' || member[0] !== 'p') current.open.set(member, ",
+      find: '      current.open.append(member, ',
+      replace: "      if (current.type !== 'stream' || member[0] !== 'p') current.open.append(member, ",
     },
     'other-databases-not-installed': {
       what: 'Installing a checkpoint leaves the databases other than 0 empty',
