@@ -158,15 +158,17 @@ class Run {
     return this.#outcome();
   }
 
-  /** Closes all nodes one at a time. No fault is left that could block them. */
+  /** Closes all nodes at once. No fault is left that could block them. */
   async #close(): Promise<void> {
     const { truth } = this.#world;
     const closing = truth.violation === null ? this.#expected : [];
     this.#world.over = true;
     for (const member of closing) {
-      this.#world.close(member, (inOrder) => {
+      const ended = (inOrder: boolean): void => {
         if (!inOrder) truth.violate('liveness', `${member.id} does not close cleanly\n${this.#show()}`);
-      });
+      };
+      // A node that hands over its vote waits anew for each leader, and the closing leaders succeed each other.
+      this.#world.close(member, ended, LIVENESS_TIMEOUT_MS);
     }
     const isOver = (): boolean => closing.every(({ condition }) => condition === 'down');
     await this.#until('every node has closed', LIVENESS_TIMEOUT_MS, isOver);

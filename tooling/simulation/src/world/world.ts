@@ -597,7 +597,7 @@ export class World {
    *
    * @param ended called when the process has ended, unless something else ended it first.
    */
-  close(member: Member, ended: (inOrder: boolean) => void): void {
+  close(member: Member, ended: (inOrder: boolean) => void, limitMs = CLOSE_MS): void {
     const { id, node, sim } = member;
     if (node === null || member.condition !== 'up') return;
     const { process } = sim;
@@ -618,7 +618,7 @@ export class World {
       () => end('has closed', true),
       (error: SmaltiError) => end(`cannot close: ${error.code}: ${error.message}`),
     );
-    this.sim.schedule(CLOSE_MS, `patience with ${id}`, () => end('takes too long to close'));
+    this.sim.schedule(limitMs, `patience with ${id}`, () => end('takes too long to close'));
   }
 
   /** Kills the process, like `kill -9`. */
