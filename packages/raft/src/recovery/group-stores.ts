@@ -35,8 +35,10 @@ export async function* partsBelow(
     let step: IteratorResult<ReachStep, void> = search.next();
     while (step.done !== true) {
       if ('get' in step.value) {
-        const parts = await getAll(store, step.value.get);
-        step = search.next([...parts.values()]);
+        // A repetitive value has equal chunks, so a name can occur twice.
+        const { get } = step.value;
+        const parts = await getAll(store, [...new Set(get)]);
+        step = search.next(get.map((name) => parts.get(name) ?? null));
         continue;
       }
       const names = [...new Set(step.value.names)];

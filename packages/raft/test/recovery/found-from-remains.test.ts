@@ -1,4 +1,5 @@
 import {
+  CheckpointCutter,
   type CheckpointRoot,
   type Configuration,
   cursor,
@@ -14,6 +15,7 @@ import {
   type GroupLog,
   type HardState,
   type Index,
+  itemSource,
   LogState,
   nameOfEntry,
   ORIGIN,
@@ -145,6 +147,21 @@ async function recover(old: Old, log: GroupLog, remains?: Remains) {
 }
 
 describe('a cluster created from one surviving replica', () => {
+  it('accepts a checkpoint in which a large value repeats its chunks', async () => {
+    const { store, script } = await Old.make(1);
+    const [manifest] = store.list;
+    const root = decodeRoot(store.parts.get(manifest.root) as Uint8Array);
+    const header = { ...root, format: { version: 1, minBytes: 256, targetBytes: 300, maxBytes: 320 } };
+    const sections = new Map([
+      ['machine', itemSource([{ key: Uint8Array.of(1), value: new Uint8Array(50_000) }])],
+    ]);
+    const cutter = new CheckpointCutter({ header, sections, hasher: simHasher });
+    for (const { name, bytes } of cutter.step(Number.POSITIVE_INFINITY)) store.parts.set(name, bytes);
+    store.list = [{ ...manifest, root: cutter.result?.name ?? manifest.root }];
+    const { checkpoint } = await findRemains({ log: logOf(script.entries), checkpoints: store }, simHasher);
+    expect(checkpoint?.root).toBe(cutter.result?.name);
+  });
+
   it('has the whole log at the same indices if there is no checkpoint', async () => {
     const old = await Old.make();
     const { entries, birth, applying, to, remains } = await recover(old, logOf(old.script.entries));
