@@ -192,6 +192,7 @@ export class Pager {
     this.#check = null;
     this.#storedAt = 0;
     this.#isMarkerUnused = false;
+    this.#retryAt = 0;
   }
 
   status(): PagingStatus {
