@@ -33,7 +33,7 @@ export interface DivergedStateSaver {
   readonly alarm: string | null;
   /**
    * Copies a checkpoint of this node that differs from the agreed one. Its chunks stay in the store meanwhile. Resolves when the copy is
-   * durable, which lets the repair begin. After a rejection, the group calls it again every five seconds. After a restart, the group may
+   * durable, which lets the repair begin. It must also resolve if a chunk is missing, because only the repair can fetch it. After a rejection, the group calls it again every five seconds. After a restart, the group may
    * pass a checkpoint that is already saved. `signal` aborts when the group ends.
    */
   save(manifest: Manifest, signal: AbortSignal): Promise<void>;

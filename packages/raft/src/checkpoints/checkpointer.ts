@@ -49,7 +49,7 @@ export interface CheckpointerDeps {
   >;
   readonly options: CheckedCheckpoints;
   readonly log: Pick<GroupLog, 'base' | 'bytes'>;
-  readonly driver: Pick<Driver, 'announce' | 'prune' | 'repair'>;
+  readonly driver: Pick<Driver, 'announce' | 'prune' | 'repair' | 'step'>;
   readonly skipsInLog: Pick<SkipsInLog, 'skipsAcross' | 'newestAgreed'>;
   readonly reports: Reports;
   /** The checkpoint from which applying starts, or null if it starts with the first entry. */

@@ -1,4 +1,12 @@
-import { type Anchor, type Cursor, type Index, type PartName, SmaltiError, showCursor } from '@smalti/core';
+import {
+  type Anchor,
+  type Cursor,
+  type Index,
+  keyOf,
+  type PartName,
+  SmaltiError,
+  showCursor,
+} from '@smalti/core';
 import { type Distrust, distrusted } from '../api/errors.ts';
 import { votersOf } from '../engine/quorum.ts';
 import type { GroupContext } from '../group/context.ts';
@@ -9,7 +17,7 @@ import type { UnsavedStates } from './unsaved-states.ts';
 /** The dependencies of the quarantine. */
 export interface QuarantineDeps {
   readonly context: Pick<GroupContext, 'consensus' | 'note' | 'fail' | 'self' | 'applied' | 'wake'>;
-  readonly driver: Pick<Driver, 'repair'>;
+  readonly driver: Pick<Driver, 'repair' | 'step'>;
   /** Finds agreed checkpoints in log entries that cannot be applied yet. */
   readonly skipsInLog: Pick<SkipsInLog, 'newestAgreed'>;
   readonly unsaved: Pick<UnsavedStates, 'isEmpty' | 'isFailing'>;
@@ -138,10 +146,24 @@ export class Quarantine {
   #adviseIfAlone({ at, damage }: { readonly at: Cursor; readonly damage: SmaltiError }): void {
     const { consensus, self } = this.#deps.context;
     if (this.#why === null || votersOf(consensus.configuration).some((key) => key !== self)) return;
+    const asks =
+      consensus.configuration.learners.length === 0
+        ? ''
+        : ', so it asks the learners. If they cannot supply it';
     const text =
-      `${damage.message}. No checkpoint on this node can replace it, and the group has no other voter. Restart the node, in case ` +
-      'the read error has passed. If it has not, restore a backup with `smalti restore`';
+      `${damage.message}. No checkpoint on this node can replace it, and the group has no other voter${asks}: restart the node, in ` +
+      'case the read error has passed. If it has not, restore a backup with `smalti restore`';
     this.#enter({ at, damage: new SmaltiError(damage.code, text, { details: damage.details }) });
+  }
+
+  #leadsOnlyLearners(): boolean {
+    const { consensus } = this.#deps.context;
+    const { configuration } = consensus;
+    return (
+      consensus.leads &&
+      votersOf(configuration).length === 1 &&
+      configuration.learners.some((learner) => consensus.peerOf(keyOf(learner))?.responsive === true)
+    );
   }
 
   /** A failed save does not delay the stop: the checkpoint stays in the store, and the next start saves it. */
@@ -194,6 +216,9 @@ export class Quarantine {
     // Try again to hand over leadership, in case no successor was ready before.
     this.#deps.context.consensus.transfer(null);
     if (!isSaved) return REPAIR_MS;
+    // A leader cannot fetch, and a sole voter has no successor. It is elected again, and then brings its learners up to date.
+    if (this.#leadsOnlyLearners())
+      this.#deps.driver.step({ type: 'step-down', reason: 'it must fetch a checkpoint', lasting: true });
     const refusal = this.#deps.driver.repair(anchor) ?? '';
     if (refusal !== '' && refusal !== this.#refused)
       this.#deps.context.note('warn', `the state is not repaired yet: ${refusal}`);

@@ -1,6 +1,7 @@
 import { EntryKind, type GroupLog, type Index, type LogView, membersOf } from '@smalti/core';
 import { DrivenSession } from '../catch-up/engine-session.ts';
 import type { SyncPort } from '../catch-up/port.ts';
+import { guardedMachine } from '../machine/guarded-machine.ts';
 import type { GroupComponents, ReplicaComponents } from './components.ts';
 
 /** The maximum size of a sync message's envelope. */
@@ -15,7 +16,7 @@ export function syncPortOf(group: GroupComponents, replica: ReplicaComponents): 
     platform: group.platform,
     wake: () => group.wake(),
     fail: (error) => group.fail(error),
-    machine: machine.inner,
+    machine: guardedMachine(machine),
     machineVersion: () => applier.version.now,
     log: viewOf(log),
     snapshots: checkpoints?.store ?? null,

@@ -18,7 +18,7 @@ function setup(span: number, refusals: (string | null)[] = []) {
       wake: () => {},
     },
     repairLocally: () => false,
-    driver: { repair: () => refusals.shift() ?? null },
+    driver: { repair: () => refusals.shift() ?? null, step: () => {} },
     skipsInLog: { newestAgreed: null },
     unsaved: { isEmpty: true, isFailing: false },
     enter: (why) => {

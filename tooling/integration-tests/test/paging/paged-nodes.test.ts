@@ -220,6 +220,61 @@ describe('a lost chunk', () => {
     await cluster.expectHealthy(401);
   });
 
+  it('is refused to a strategy that reads the state machine itself, even if the handler catches the error', async () => {
+    const { cluster, shared } = await grown();
+    const [{ id }] = await cluster.followers();
+    const strategy = snapshotSync();
+    const createProvider = vi.spyOn(strategy, 'createProvider');
+    cluster.kill(id);
+    await cluster.boot(id, { sync: [strategy] });
+    await cluster.untilServing(id);
+    const machine = createProvider.mock.calls[0]?.[0].machine as DefinedMachine;
+    const snapshot = machine.createSnapshot(1);
+    expect(machine.query(TOTAL)).toBe(401);
+    cluster.lose(id, shared);
+    for (const read of [
+      () => machine.query(TOTAL),
+      () => machine.createSnapshot(1),
+      () => snapshot.items(0, 1),
+    ])
+      expect(read).toThrow(expect.objectContaining({ code: 'OFFLINE' }));
+    snapshot.release();
+    await cluster.sim.runFor(1);
+    await cluster.untilServing(id);
+    expect(machine.query(TOTAL)).toBe(401);
+  });
+
+  it('of a sole voter is fetched from a learner that returns later', async () => {
+    const { cluster, shared } = await grown(1);
+    const flags = { peers: undefined, join: ['n1'], preference: 'observer' } as const;
+    const { group } = await cluster.boot('n2', flags);
+    await cluster.sim.complete(group.when.online({ timeoutMs: 60_000 }), 70_000);
+    cluster.kill('n2');
+    cluster.lose('n1', shared);
+    await expect(cluster.total('n1')).rejects.toMatchObject({ code: 'OFFLINE' });
+    await cluster.sim.runFor(30_000);
+    await cluster.boot('n2', flags);
+    await cluster.untilServing('n1');
+    expect(await cluster.total('n1')).toBe(401);
+  });
+
+  it('of an installed checkpoint is fetched, although an older checkpoint from before the gap in the log is whole', async () => {
+    const { cluster } = await grown();
+    const [{ id }] = await cluster.followers();
+    cluster.crash(id);
+    await cluster.add(400, 450);
+    await cluster.checkpoint();
+    await cluster.add(450, 500);
+    const leaves = await cluster.checkpoint();
+    await cluster.boot(id);
+    await cluster.untilServing(id);
+    cluster.lose(id, leaves.at(-1));
+    await expect(cluster.total(id)).rejects.toMatchObject({ code: 'OFFLINE' });
+    await cluster.sim.runFor(1);
+    await cluster.untilServing(id);
+    await cluster.expectHealthy(501);
+  });
+
   it('on each of three nodes is repaired by the others', async () => {
     const cluster = await new Cluster(3, () => ({ paging: PAGING })).ready();
     await cluster.add(0, 300);

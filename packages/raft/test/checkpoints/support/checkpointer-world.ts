@@ -121,6 +121,7 @@ export class CheckpointerNode {
         base: ORIGIN,
       },
       driver: {
+        step: () => {},
         announce: (anchor) => this.announced.push(anchor),
         prune: (through, done) => {
           this.prunedTo.push(through);
