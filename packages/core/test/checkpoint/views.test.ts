@@ -188,12 +188,13 @@ describe('a checkpoint over a view', () => {
   });
 
   it('equals a full one when the child after an inner node that overflowed shrinks so much that it fits', () => {
-    // The entry of a leaf with a long item is a byte longer. With this limit, that byte decides whether the twelfth entry fits.
-    const format = { version: 1, minBytes: 256, targetBytes: 432, maxBytes: 433 };
-    const before = evenItems(150, () => 400);
+    // Leaves alternate between one long item and two short ones. The entry of a leaf with fewer than 128 bytes is a byte shorter, and with
+    // this limit, that byte decides whether the twelfth entry fits. The second item changes, which no leaf's lookahead covers.
+    const format = { version: 1, minBytes: 419, targetBytes: 420, maxBytes: 421 };
+    const before = evenItems(150, (i) => [390, 40, 110][i % 3]);
     const view = new Shelf().open(before, format);
-    for (let rank = 0; rank < 60; rank++) {
-      const { items, spans } = edited(view, before, new Map([[2 * rank + 1, 100]]));
+    for (let rank = 2; rank < 60; rank += 3) {
+      const { items, spans } = edited(view, before, new Map([[2 * rank, 20]]));
       expect(cutOver(items, spans, format).name).toBe(cutAll({ machine: items }, format).checkpoint.name);
     }
   });
