@@ -2144,6 +2144,9 @@ importers:
       '@smalti/log-replay':
         specifier: workspace:^
         version: link:../../packages/log-replay
+      '@smalti/machine':
+        specifier: workspace:^
+        version: link:../../packages/machine
       '@smalti/node':
         specifier: workspace:^
         version: link:../../packages/node

@@ -191,7 +191,7 @@ describe('a checkpoint over a view', () => {
     // Leaves alternate between one long item and two short ones. The entry of a leaf with fewer than 128 bytes is a byte shorter, and with
     // this limit, that byte decides whether the twelfth entry fits. The second item changes, which no leaf's lookahead covers.
     const format = { version: 1, minBytes: 419, targetBytes: 420, maxBytes: 421 };
-    const before = evenItems(150, (i) => [390, 40, 110][i % 3]);
+    const before = evenItems(150, (i) => [390, 40, 110][i % 3] as number);
     const view = new Shelf().open(before, format);
     for (let rank = 2; rank < 60; rank += 3) {
       const { items, spans } = edited(view, before, new Map([[2 * rank, 20]]));

@@ -17,6 +17,7 @@ import {
   type Index,
   itemSource,
   LogState,
+  type Manifest,
   nameOfEntry,
   ORIGIN,
   payloadOf,
@@ -149,7 +150,7 @@ async function recover(old: Old, log: GroupLog, remains?: Remains) {
 describe('a cluster created from one surviving replica', () => {
   it('accepts a checkpoint in which a large value repeats its chunks', async () => {
     const { store, script } = await Old.make(1);
-    const [manifest] = store.list;
+    const manifest = store.list[0] as Manifest;
     const root = decodeRoot(store.parts.get(manifest.root) as Uint8Array);
     const header = { ...root, format: { version: 1, minBytes: 256, targetBytes: 300, maxBytes: 320 } };
     const sections = new Map([

@@ -246,7 +246,7 @@ describe('a lost chunk', () => {
 
   it('of a sole voter is fetched from a learner that returns later', async () => {
     const { cluster, shared } = await grown(1);
-    const flags = { peers: undefined, join: ['n1'], preference: 'observer' } as const;
+    const flags = { peers: undefined as never, join: ['n1'], preference: 'observer' } as const;
     const { group } = await cluster.boot('n2', flags);
     await cluster.sim.complete(group.when.online({ timeoutMs: 60_000 }), 70_000);
     cluster.kill('n2');

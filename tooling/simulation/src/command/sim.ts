@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import type { Coverage } from '../reach/coverage.ts';
 import { failureLines, timelineOf } from '../run/failure.ts';
+import { drawPaged, isPagedSeed, pagedSeed } from '../run/paged-plan.ts';
 import { draw, type Plan } from '../run/plan.ts';
 import type { Outcome } from '../run/run-plan.ts';
 import { shrinkPlan } from '../run/shrink-plan.ts';
@@ -17,6 +18,7 @@ Without flags other than --seeds, --first and --hours, the simulation of the who
 
   --product      run only the whole product; it has its own --help
   --core         run only the core
+  --paged        run only the core's seeds with paging, which are named paged-1, paged-2 and so on
   --seeds N      run N seeds, starting at --first (default 300)
   --first N      the first seed (default 1)
   --hours H      run seeds for H hours of real time
@@ -51,6 +53,7 @@ export function parseFlags(args: readonly string[]) {
   const values = valuesOf(args, {
     ...SEED_FLAGS,
     core: SWITCH,
+    paged: SWITCH,
     trace: SWITCH,
     jobs: TEXT,
     plan: TEXT,
@@ -87,7 +90,7 @@ async function run(flags: Flags, print: Print, coverage: Coverage | null): Promi
   for (const line of totals.lines((user + system) / 1000)) print(line);
   const { first = 1, coverage: lists = false, keep: keeps = false } = flags;
   if (coverage?.tell(print, { first: Number(first), lists, keeps })) return 1;
-  if (totals.seeds >= ENOUGH_SEEDS && totals.missing.length > 0) {
+  if (!flags.paged && totals.seeds >= ENOUGH_SEEDS && totals.missing.length > 0) {
     print(`never happened: ${totals.missing.join(', ')}`);
     return 1;
   }
@@ -95,9 +98,13 @@ async function run(flags: Flags, print: Print, coverage: Coverage | null): Promi
   return 0;
 }
 
-function* plansOf({ seed, plan, seeds }: Flags): Generator<Plan> {
+function* plansOf({ seed, plan, seeds, paged }: Flags): Generator<Plan> {
   if (plan !== undefined) yield JSON.parse(readFileSync(plan, 'utf8')) as Plan;
-  else for (const next of seed === undefined ? seeds : [seed]) yield draw(next);
+  else
+    for (const next of seed === undefined ? seeds : [seed]) {
+      const name = paged && !isPagedSeed(next) ? pagedSeed(next) : next;
+      yield isPagedSeed(name) ? drawPaged(String(name)) : draw(name);
+    }
 }
 
 async function explain(outcome: Outcome, shrinks: boolean, print: Print): Promise<void> {

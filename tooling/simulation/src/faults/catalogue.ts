@@ -33,6 +33,7 @@ import { oldProgram } from './old-program.ts';
 import { olderDirectory } from './older-directory.ts';
 import { oneWayCut } from './one-way-cut.ts';
 import { otherStrategies } from './other-strategies.ts';
+import { PAGING_FAULTS } from './paging.ts';
 import { partition } from './partition.ts';
 import { pause } from './pause.ts';
 import { refusedWrite } from './refused-write.ts';
@@ -142,7 +143,7 @@ export const EXCLUSIVE_FAULTS: readonly Fault[] = [
   removedFile,
 ];
 
-/** The faults that only runs with a certain feature have: a rolling upgrade, buggy nodes, third-party sync strategies. See `plan.ts`. */
+/** The faults that only runs with a certain feature have: a rolling upgrade, buggy nodes, third-party sync strategies, paging. See `plan.ts`. */
 const SPECIAL_FAULTS: readonly Fault[] = [
   oldProgram,
   confusedNode,
@@ -150,6 +151,7 @@ const SPECIAL_FAULTS: readonly Fault[] = [
   wrongWays,
   otherStrategies,
   slowLeader,
+  ...PAGING_FAULTS,
 ];
 
 export function faultOf(name: string): Fault {

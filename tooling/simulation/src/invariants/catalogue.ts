@@ -30,6 +30,7 @@ import { oneLeaderATerm } from './one-leader-a-term.ts';
 import { oneMarkerOpen } from './one-marker-open.ts';
 import { oneVoteATerm } from './one-vote-a-term.ts';
 import { onlineIsComplete } from './online-is-complete.ts';
+import { pagedRootsMatchTheModel } from './paged-roots-match-the-model.ts';
 import { promisesAreDurable } from './promises-are-durable.ts';
 import { prunedBehindCheckpoints } from './pruned-behind-checkpoints.ts';
 import { readyIsTrue } from './ready-is-true.ts';
@@ -72,6 +73,7 @@ export const INVARIANTS: readonly WatchMaker[] = [
   stateIsReplayed,
   collectionsFollowTheLog,
   rootsAreEqual,
+  pagedRootsMatchTheModel,
   checkpointsSayWhatTheLogSays,
   versionsThatAllKnow,
   skippedByAll,

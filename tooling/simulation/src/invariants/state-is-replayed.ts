@@ -30,11 +30,12 @@ export const stateIsReplayed: WatchMaker = (truth) => {
       histories.set(key, history);
       history.push({ index, value });
     },
-    restored: (node, values, { last, sum }) => {
+    restored: (node, values, { last, sum }, isInitial) => {
       const isAgreed = truth.checkpoints
         .of(node)
         .some(({ agreed, anchor }) => agreed && lastAt(anchor.index) === last);
-      if (!isAgreed) truth.violate(name, `${node} begins after ${last}, but has no agreed checkpoint there`);
+      if (isInitial ? last !== 0 : !isAgreed)
+        truth.violate(name, `${node} begins after ${last}, but has no agreed checkpoint there`);
       const count = trails.findLastIndex((trail) => trail.last <= last);
       counts.set(node, count);
       const trail = trails[count];

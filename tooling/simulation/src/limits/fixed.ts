@@ -90,7 +90,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
   ],
   'the start of a backoff whose maximum is sampled': ['raft/agreement:FIRST_BACKOFF_MS'],
   'used only for a plugin that hangs or throws, which no run has': ['core/slow-calls', 'core/guarded-link'],
-  'used only with paging, which has its own scenarios': [
+  'used only with paging, whose runs draw small caches and overlays instead': [
     'core/chunk-cache',
     'core/stored-subtree',
     'core/stored-tree',

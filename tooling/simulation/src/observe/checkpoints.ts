@@ -74,6 +74,11 @@ export class Checkpoints {
     this.#installing.add(node);
   }
 
+  /** Returns true from the reset of a node's log until its state is restored. */
+  isInstalling(node: string): boolean {
+    return this.#installing.has(node);
+  }
+
   /** Records that a node restored its state from a checkpoint. */
   restored(node: string): void {
     if (!this.#installing.delete(node)) this.counts.restarts += 1;
@@ -117,6 +122,11 @@ export class Checkpoints {
     } catch {
       // Most chunks are not roots.
     }
+  }
+
+  /** Returns a chunk that any store has received, or null. */
+  bytesOf(name: PartName): Uint8Array | null {
+    return this.#bytes.get(name) ?? null;
   }
 
   /** Returns all chunks of the checkpoint with this root. */

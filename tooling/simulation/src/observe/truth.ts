@@ -81,6 +81,8 @@ export class Truth {
   readonly listeners = new Set<(news: LeaderContact) => void>();
   /** The limits that the nodes were configured with. */
   bounds: Bounds = BOUNDS;
+  /** True if the run's state machine is the one that can be paged. */
+  hasPaging = false;
   readonly #now: () => number;
   readonly #tell: (what: string) => void;
   readonly #hooks: Hooks;
@@ -232,11 +234,12 @@ export class Truth {
     this.checkpoints.dropped(node, anchor);
   }
 
-  restored(node: string, values: Iterable<[string, string]>, trail: Trail): void {
+  /** @param isInitial true if a paged node has installed the empty view. */
+  restored(node: string, values: Iterable<[string, string]>, trail: Trail, isInitial = false): void {
     this.checkpoints.restored(node);
     this.skips.restored(node);
     this.#tell(`${node} has the state of a checkpoint, after ${trail.last}`);
-    for (const hook of this.#hooks.restored) hook(node, values, trail);
+    for (const hook of this.#hooks.restored) hook(node, values, trail, isInitial);
   }
 
   /** Only a term's leader creates its entries. This also detects a leader that has no peer to send them to. */

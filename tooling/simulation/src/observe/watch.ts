@@ -82,8 +82,8 @@ export interface Watch {
   pinned?(node: string, root: PartName): void;
   /** A checkpoint is about to be dropped. */
   dropping?(node: string, anchor: Cursor): void;
-  /** A state machine's state was restored from a checkpoint. */
-  restored?(node: string, values: Iterable<[string, string]>, trail: Trail): void;
+  /** A state machine's state was restored from a checkpoint, or from the empty view if `isInitial` is true. */
+  restored?(node: string, values: Iterable<[string, string]>, trail: Trail, isInitial: boolean): void;
   /** Called periodically for each running node. @param has returns whether its store has a chunk. */
   looked?(node: string, has: (part: PartName) => boolean): void;
   /** Called periodically with a running node's status. @param ready null if its readiness is not tracked. */

@@ -49,7 +49,7 @@ export interface PlanOptions {
 /** The number of nodes that may join later. */
 const OTHERS = 3;
 
-function drawCheckpoints(random: SimRandom, nodes: number): CheckpointSettings {
+export function drawCheckpoints(random: SimRandom, nodes: number): CheckpointSettings {
   const targetBytes = random.pick([512, 1024, 2048]);
   return {
     everyEntries: random.pick([50, 150, 500]),
@@ -151,7 +151,7 @@ const EXCLUSIVE_TIMES = 3;
 const CROWDED = 1 / 4;
 
 /** Divides the run into equal periods and plans the fault once in each, at a random time. */
-function drawOften(
+export function drawOften(
   random: SimRandom,
   { name: fault, draw: paramsOf, lasts = [0, 0] }: Fault,
   times: number,

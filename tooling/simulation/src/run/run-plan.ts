@@ -234,7 +234,10 @@ class Run {
 
   #isReady(): boolean {
     const { members, truth } = this.#world;
-    return truth.end > 1 && members.every(({ live, founder }) => !founder || live?.status().voter === true);
+    // A sole voter sends no message that would reveal its commit index.
+    const end =
+      this.#plan.settings.nodes === 1 ? (members[0]?.live?.status().committed.index ?? 0) : truth.end;
+    return end > 1 && members.every(({ live, founder }) => !founder || live?.status().voter === true);
   }
 
   #look(): void {
@@ -248,13 +251,18 @@ class Run {
       else this.#world.budget.sure(member.id);
       member.removed = isRemoved(status);
       const mayFail = this.#world.truth.skips.explains(member.id) || this.#world.programs.isOld(member.id);
-      if (status.trouble?.includes('state machine failed') && !mayFail)
+      // The trouble of a paged node may name only its damage.
+      const hasFailed =
+        status.trouble?.includes('state machine failed') ||
+        (member.paged !== null && status.machineFailure !== null);
+      if (hasFailed && !mayFail)
         this.#world.truth.violate('no machine fails', `${member.id}: ${status.trouble}`);
       this.#world.truth.stands(member.id, status, this.#world.soundness, member.readiness?.ready ?? null);
       const { checkpoints, id } = member;
       if (checkpoints !== null) this.#world.truth.looked(id, (part) => checkpoints.has(part));
-      // This step comes last, because it may restart the node.
+      // These steps come last, because they may restart the node.
       if (status.trouble?.includes('not counted')) this.#world.rejoinIfRemoved(member);
+      else if (status.trouble?.includes('in case the read error has passed')) this.#world.restart(member);
     }
     sim.schedule(POLL_INTERVAL_MS, 'look', () => this.#look());
   }
@@ -295,8 +303,10 @@ class Run {
       return;
     const known = 'every member has applied the same entries, and removed nodes were notified';
     if (!(await this.#until(known, limitMs, () => this.#isAtRest()))) return;
-    // With all faults healed, the group must reject a second process that runs on a copy of a node's directory.
-    for (const member of this.#expected.slice(0, 1)) this.#world.copy(member);
+    // With all faults healed, the group must reject a second process that runs on a copy of a node's directory. That takes
+    // a second member.
+    if (this.#plan.settings.nodes > 1)
+      for (const member of this.#expected.slice(0, 1)) this.#world.copy(member);
     const alone = (): boolean => this.#world.copies.every(({ over }) => over);
     if (
       !(await this.#until('every copy of a directory that is in use has stopped', LIVENESS_TIMEOUT_MS, alone))
@@ -338,8 +348,9 @@ class Run {
     await this.#drive(() => sim.now > end);
     // An automatic membership change may have started another catch-up in the meantime.
     await this.#until('no node is busy after the last reads', LIVENESS_TIMEOUT_MS, () => this.#isIdle());
+    if (truth.hasPaging && !(await this.#isPagingAtRest())) return;
     let open = 0;
-    for (const { id, live, checkpoints } of this.#expected) {
+    for (const { id, live, checkpoints, paged } of this.#expected) {
       if (live === null) continue;
       const read: SettledNode['read'] = (part, done) => {
         open += 1;
@@ -348,10 +359,24 @@ class Run {
           done(bytes);
         });
       };
-      const leases = checkpoints?.leases ?? 0;
+      const leases = (checkpoints?.leases ?? 0) - (paged === null ? 0 : (checkpoints?.endlessLeases ?? 0));
       truth.rests(id, { status: live.status(), leases, read });
     }
     await this.#until('every part is read', READY_MS, () => open === 0);
+  }
+
+  /** Waits for the repair of any damage that the last reads have found, and until each paged node holds only its view. */
+  async #isPagingAtRest(): Promise<boolean> {
+    // The strategy `witness` keeps a snapshot, and so a view, until its next entry.
+    const maxViews = this.#world.plugins === null ? 1 : 2;
+    const isSettled = ({ live, paged, checkpoints }: Member): boolean =>
+      paged === null ||
+      (live?.status().checkpoints?.diverged === null && (checkpoints?.endlessLeases ?? 0) <= maxViews);
+    return this.#until(
+      'every paged node is repaired, and has released its older views',
+      this.#agreeMs,
+      () => this.#expected.every(isSettled) && this.#isIdle() && this.#isAtRest(),
+    );
   }
 
   /** Checks liveness once state machine failures are resolved. The check is repeated if later commands cause another failure. */
@@ -527,6 +552,7 @@ class Run {
         faults: {
           ...this.#faults,
           ...this.#world.losses,
+          ...this.#world.situations,
           'message twice': duplicated,
           'message late': reordered,
         },

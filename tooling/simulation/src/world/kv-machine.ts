@@ -96,6 +96,8 @@ const queries: Codec<string> = {
   decode: (bytes) => new ByteReader(bytes).text(64),
 };
 
+export const KV_CODECS = { commands, results, queries };
+
 /** Computes the value that a command leaves, given the previous value. */
 export function valueAfter(
   before: string | null,

@@ -5,6 +5,8 @@ import type { AddedStrategy } from './added-strategies.ts';
 import { addressAfter } from './addresses.ts';
 import type { KvCommand, KvMachine, KvResult } from './kv-machine.ts';
 import type { ObservedSnapshots } from './observed-snapshots.ts';
+import type { PagedKv } from './paged-machine.ts';
+import type { PagedProcess } from './paged-process.ts';
 import type { Readiness } from './readiness.ts';
 import type { Mistake } from './ways/mistakes.ts';
 
@@ -17,9 +19,13 @@ export class Member {
   readonly sim: SimNode;
   condition: Condition = 'down';
   group: Group<KvCommand, string, KvResult> | null = null;
-  machine: KvMachine | null = null;
+  machine: KvMachine | PagedKv | null = null;
   node: SmaltiNode | null = null;
   checkpoints: ObservedSnapshots | null = null;
+  /** Null unless the node's latest process is paged. */
+  paged: PagedProcess | null = null;
+  /** The number of the node's starts, in a run with paging. */
+  starts = 0;
   /** Null while the node is down, and on nodes whose readiness is not tracked, because tracking is slow. */
   readiness: Readiness | null = null;
   /** Returns the bytes queued on the node's bonds (peer connections). */

@@ -6,6 +6,8 @@ import type { Traps } from './traps.ts';
 export interface ObservedSnapshots extends SnapshotStore {
   /** The number of leases that are neither released nor expired. */
   readonly leases: number;
+  /** The number of those that never expire, such as the leases of views. */
+  readonly endlessLeases: number;
 }
 
 /** Wraps a node's checkpoint store and reports its changes to `truth` while the process lives. */
@@ -23,6 +25,9 @@ export function observedSnapshots(
   return {
     get leases() {
       return [...leases.values()].filter((until) => until > clock.now()).length;
+    },
+    get endlessLeases() {
+      return [...leases.values()].filter((until) => until === Number.MAX_SAFE_INTEGER).length;
     },
     descriptor: store.descriptor,
     durable: store.durable ?? false,

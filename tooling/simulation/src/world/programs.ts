@@ -11,6 +11,7 @@ import {
   type Weakness,
 } from './kv-machine.ts';
 import { KvSnapshot } from './kv-snapshot.ts';
+import { type PagedHooks, PagedKv, UNPAGED } from './paged-machine.ts';
 import type { Settings } from './settings.ts';
 
 /** The first key byte of the item that version 2 adds. It sorts after all others. */
@@ -111,6 +112,7 @@ export class Programs {
   /** The highest poison command id that each node's program can apply. Nodes that can apply all commands are not listed. */
   readonly #able: Map<string, number>;
   readonly #habits: MachineQuirks | undefined;
+  readonly #hasPaging: boolean;
   readonly #tell: (what: string) => void;
   readonly #started = new Set<string>();
   readonly #old = new Set<string>();
@@ -120,11 +122,12 @@ export class Programs {
   poison = 0;
 
   constructor(
-    { upgrades, poison, habits }: Pick<Settings, 'upgrades' | 'poison' | 'habits'>,
+    { upgrades, poison, habits, paging }: Pick<Settings, 'upgrades' | 'poison' | 'habits' | 'paging'>,
     report: (what: string) => void,
   ) {
     this.#upgrades = upgrades;
     this.#habits = habits;
+    this.#hasPaging = paging !== undefined;
     this.#able = new Map(poison?.nodes.map((id) => [id, 0]));
     this.#tell = report;
   }
@@ -148,12 +151,28 @@ export class Programs {
     return this.#old.has(id);
   }
 
+  /** Creates the newest state machine, for an unpaged process that the invariants do not observe. */
+  unobserved(restored: RestoreListener): KvMachine | PagedKv {
+    const listeners = { applied: () => {}, restored };
+    if (this.#hasPaging) return new PagedKv(listeners, null, 2, UNPAGED);
+    return new CountingKv(listeners, null, { atOnce: false, inForce: () => {} });
+  }
+
   /** Creates the state machine for a starting process. */
-  begin(id: string, founder: boolean, { applied, restored, fails }: MachineListeners): KvMachine {
+  begin(
+    id: string,
+    founder: boolean,
+    { applied, restored, fails }: MachineListeners,
+    paged: PagedHooks | null = null,
+  ): KvMachine | PagedKv {
     const able = this.#able.get(id);
     const weakness = able === undefined ? null : { able, fails };
     const isNew = (this.#started.has(id) || !founder) && !this.#old.has(id);
     this.#started.add(id);
+    if (this.#hasPaging) {
+      const version = this.#upgrades !== undefined && isNew ? 2 : 1;
+      return new PagedKv({ applied, restored }, weakness, version, paged ?? UNPAGED);
+    }
     // Every third node reads its whole state for each checkpoint. This compares the other nodes' incrementally computed root hashes with
     // hashes that are computed from scratch.
     const habits = { ...this.#habits, incremental: [...this.#started].indexOf(id) % 3 !== 1 };

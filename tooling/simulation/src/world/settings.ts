@@ -82,6 +82,14 @@ export interface PluginSettings {
   readonly choose: 'cheapest' | 'first';
 }
 
+/** The settings of a run with paged nodes. Each start of a node draws its own options from them. */
+export interface PagingSettings {
+  /** The probability that a start is paged. */
+  readonly share: number;
+  readonly cacheBytes: readonly number[];
+  readonly overlayBytes: readonly number[];
+}
+
 /** The setup of one cluster, sampled from the seed. */
 export interface Settings {
   readonly seed: number | string;
@@ -129,6 +137,8 @@ export interface Settings {
   readonly habits?: MachineQuirks;
   /** Default: no poison commands. */
   readonly poison?: PoisonSettings;
+  /** This needs `checkpoints`, and gives all nodes a state machine that can be paged. Default: no paging. */
+  readonly paging?: PagingSettings;
 }
 
 /** Returns the user-configurable limits of a run. */

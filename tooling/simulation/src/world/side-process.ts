@@ -13,7 +13,6 @@ import { type SimDisk, type SimPorts, SimProcess, SimRandom } from '@smalti/simu
 import type { KvCommand, KvResult, RestoreListener } from './kv-machine.ts';
 import type { Member } from './member.ts';
 import { openStores, type Place, type Stores } from './open-stores.ts';
-import { CountingKv } from './programs.ts';
 import { TIMING } from './settings.ts';
 import type { SyncStrategy, World } from './world.ts';
 
@@ -71,10 +70,7 @@ export class SideProcess {
     const { place } = this;
     const { transport, logger = silentLogger, boot, restored = () => {}, ...flags } = node;
     const platform = { ...ports, logger, meter: silentMeter };
-    const machine = new CountingKv({ applied: () => {}, restored }, null, {
-      atOnce: false,
-      inForce: () => {},
-    });
+    const machine = this.#world.programs.unobserved(restored);
     const joining = createNode({
       network: place.network,
       platform,

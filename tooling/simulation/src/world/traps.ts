@@ -17,6 +17,16 @@ export const INSTALL_STEPS = [
 
 export type InstallStep = (typeof INSTALL_STEPS)[number];
 
+/** The crash points of a paged node, besides those of an install. */
+export const PAGING_POINTS = [
+  'during a cut',
+  'after stored, before the agreement',
+  'after a view is opened for an install',
+  'while the collector moves a chunk',
+] as const;
+
+export type PagingPoint = (typeof PAGING_POINTS)[number];
+
 interface Trap {
   left: number;
   readonly ending: Ending;
@@ -34,6 +44,7 @@ export class Traps {
     readonly ending: Ending;
     readonly onTriggered: (member: Member) => void;
   } | null = null;
+  readonly #ofPaging = new Map<PagingPoint, { readonly ending: Ending; onTriggered(member: Member): void }>();
   #listening = false;
   /** Called with the root hash when a node has fetched a checkpoint and is about to install it. */
   readonly fetchers = new Set<(member: Member, root: PartName) => void>();
@@ -58,7 +69,13 @@ export class Traps {
     this.#ofInstalls = { step, ending, onTriggered };
   }
 
+  /** Ends the next paged process that reaches this point. */
+  atPaging(point: PagingPoint, ending: Ending, onTriggered: (member: Member) => void): void {
+    this.#ofPaging.set(point, { ending, onTriggered });
+  }
+
   clear(): void {
+    this.#ofPaging.clear();
     this.#ofDisk.clear();
     this.#ofSends.clear();
     this.#ofInstalls = null;
@@ -76,7 +93,19 @@ export class Traps {
     if (trap?.step !== step || !member.sim.running) return;
     this.#ofInstalls = null;
     this.#world.losses['install cut short'] += 1;
+    if (member.paged !== null) this.#world.count(`paged crash in an install, ${step}`);
     this.#world.tell(`${node} is at a step of an install: ${step}`);
+    this.#spring(node, { left: 0, ending: trap.ending, onTriggered: () => trap.onTriggered(member) });
+  }
+
+  /** Called when a paged process reaches this point. */
+  paging(node: string, point: PagingPoint): void {
+    const trap = this.#ofPaging.get(point);
+    if (trap === undefined) return;
+    const member = this.#world.member(node);
+    this.#ofPaging.delete(point);
+    this.#world.count(`paged crash ${point}`);
+    this.#world.tell(`${node} crashes ${point}`);
     this.#spring(node, { left: 0, ending: trap.ending, onTriggered: () => trap.onTriggered(member) });
   }
 

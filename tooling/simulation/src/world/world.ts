@@ -34,7 +34,8 @@ import { observedSnapshots } from './observed-snapshots.ts';
 import { observedStore } from './observed-store.ts';
 import { observedTransport } from './observed-transport.ts';
 import { openStores, type Place, type Stores } from './open-stores.ts';
-import { CountingKv, Programs } from './programs.ts';
+import { PagedProcess } from './paged-process.ts';
+import { type MachineListeners, Programs } from './programs.ts';
 import { QuietGroup } from './quiet-group.ts';
 import { Readiness } from './readiness.ts';
 import { AUTOPILOT, boundsOf, idsOf, type Settings, TIMING } from './settings.ts';
@@ -96,6 +97,8 @@ export class World {
     'room refused, and no power': 0,
     'leader back at a joint step': 0,
   };
+  /** Counts of the situations that paged nodes have reached. */
+  readonly situations: Record<string, number> = {};
   readonly hub: Hub;
   readonly programs: Programs;
   /** The latency of an operation on a healthy disk, in milliseconds. */
@@ -124,6 +127,7 @@ export class World {
       this.sim.node(node).process.post(delayMs, 'late message', run);
     });
     this.truth.bounds = boundsOf(settings);
+    this.truth.hasPaging = settings.paging !== undefined;
     const { control, bulk } = this.truth.bounds.queueBytes;
     const limits = { controlQueueBytes: control, bulkQueueBytes: bulk };
     const medium = byAddress(
@@ -182,6 +186,10 @@ export class World {
   tell(what: string): void {
     this.timeline.push({ at: this.sim.now, what });
     this.sim.note(what);
+  }
+
+  count(situation: string): void {
+    this.situations[situation] = (this.situations[situation] ?? 0) + 1;
   }
 
   /** Starts the initial members. */
@@ -292,7 +300,11 @@ export class World {
       store: observedStore(log, id, this.truth, this.traps, current, of),
       transport,
     });
-    const machine = this.programs.begin(id, member.founder, {
+    const { paging } = this.settings;
+    const paged =
+      paging && checkpoints ? PagedProcess.draw(this, member, paging, checkpoints, current) : null;
+    member.paged = paged;
+    const listeners: MachineListeners = {
       applied: (at, command, result) => {
         if (current()) this.truth.applied(id, at, command, result);
       },
@@ -301,13 +313,16 @@ export class World {
       },
       restored: (values, trail) => {
         if (!current()) return;
-        this.truth.restored(id, values, trail);
+        paged?.restored();
+        this.truth.restored(id, values, trail, paged?.root === null);
         this.traps.installing(id, 'after the state');
       },
-    });
-    this.truth.programs.set(id, machine instanceof CountingKv ? machine.version : 1);
+    };
+    const machine = this.programs.begin(id, member.founder, listeners, paged);
+    this.truth.programs.set(id, 'version' in machine ? machine.version : 1);
     const kept =
-      checkpoints && observedSnapshots(checkpoints, id, this.truth, this.traps, current, ports.clock);
+      checkpoints &&
+      observedSnapshots(paged?.store ?? checkpoints, id, this.truth, this.traps, current, ports.clock);
     const liar = this.liars.get(id) ?? new Liar();
     this.liars.set(id, liar);
     liar.heard = (message, sender) => {
@@ -354,7 +369,8 @@ export class World {
         this.starting -= 1;
         if (member.mistake !== null) this.#expectEnd(member, current);
         Object.assign(member, { condition: 'up', group, machine, node, checkpoints: kept });
-        const cameOnline = (term: Term): void => this.truth.online(id, { ...group.status(), term });
+        const cameOnline = (term: Term): void =>
+          this.truth.online(id, { ...(paged?.beforeRepair ?? group.status()), term });
         member.readiness = id === this.#askedWhetherReady ? new Readiness(group, cameOnline) : null;
         this.tell(`${id} is up`);
       },
@@ -418,6 +434,7 @@ export class World {
     // Set `divergenceSpan` to 0, so that a node does not stop when it diverges again. Faults may corrupt its state repeatedly.
     return {
       ...options,
+      ...(member.paged === null ? {} : { paging: member.paged.options }),
       divergenceSpan: 0,
       fullEveryMs: 2 * options.abandonMs,
       cutBytesPerSecond: cutBytesPerSecond[this.members.indexOf(member)] ?? 64 * 1024,
@@ -501,6 +518,7 @@ export class World {
           this.losses[fields.code === 'DIVERGED' ? 'state found changed' : 'state found damaged'] += 1;
           if (fields.code === 'DIVERGED') this.truth.checkpoints.hides(member.id);
           this.tell(`${member.id}: ${message}`);
+          if (message.includes('the paged state is damaged')) member.paged?.damaged(message);
           return;
         }
         const fault = new SmaltiError(fields.code as SmaltiError['code'], message);

@@ -7,6 +7,7 @@ import { ELECTIONS } from './elections.ts';
 import { LOG_STORAGE } from './log-storage.ts';
 import { MACHINE } from './machine.ts';
 import { MEMBERS } from './members.ts';
+import { PAGING } from './paging.ts';
 import { READS } from './reads.ts';
 import { REPLICATION } from './replication.ts';
 
@@ -23,6 +24,7 @@ export const BUGS: readonly Bug[] = [
   ...CATCH_UP,
   ...MEMBERS,
   ...CHECKPOINTS,
+  ...PAGING,
   ...MACHINE,
   ...COLLECTIONS,
 ].map((bug) => ({ maxSeeds: MAX_SEEDS, ...bug }));

@@ -1,0 +1,83 @@
+import { type Bug, foundBy } from '../bug.ts';
+import { simulatePaged } from './simulate.ts';
+
+/** Paged seeds cost more than the others, and most of these bugs show in one of a few. */
+const MAX_SEEDS = 40;
+
+const bySeeds = (...args: [RegExp, Parameters<typeof foundBy>[2]]): Bug[] =>
+  foundBy(simulatePaged, ...args).map((bug) => ({ ...bug, maxSeeds: MAX_SEEDS }));
+
+/** Bugs in the views, the overlay and the repairs of paged nodes. */
+export const PAGING: readonly Bug[] = [
+  ...bySeeds(/^a view keeps its chunks:/, {
+    'view-without-lease': {
+      what: 'A view does not lease its checkpoint',
+      file: 'packages/core/src/paging/checkpoint-views.ts',
+      find: '    this.#lease(this.root);',
+      replace: '',
+    },
+  }),
+  ...bySeeds(/^(checkpoints at one index are equal|a paged checkpoint equals a full cut of the model):/, {
+    'leaf-without-lookahead': {
+      what: 'A stored leaf is reused although the item after it has changed',
+      seed: 2,
+      marks: { 'leaf-lookahead': '0' },
+    },
+    'boundary-proves-too-much': {
+      what: 'A small stored node counts as proof that a larger one has no boundary',
+      marks: { 'boundary-proof': 'Number.POSITIVE_INFINITY' },
+    },
+  }),
+  ...bySeeds(/^(every replica applies the same commands|checkpoints at one index are equal):/, {
+    'stored-drops-later-changes': {
+      what: 'A stored snapshot also drops the changes that came after it',
+      marks: { 'keeps-later-changes': 'serial' },
+    },
+  }),
+  ...bySeeds(/^an unverified state is never used: .* stored is called/, {
+    'stored-during-install': {
+      what: 'A snapshot is stored between openSnapshot and installSnapshot',
+      seed: 9,
+      marks: { 'no-stored-in-install': 'false' },
+    },
+  }),
+  ...bySeeds(/^the overlay is bounded:/, {
+    'overlay-never-pauses': {
+      what: 'Applying goes on however large the overlay is',
+      marks: { 'overlay-pause': 'Number.POSITIVE_INFINITY' },
+    },
+  }),
+  ...bySeeds(/a read error|^an unverified state is never used:/, {
+    'caught-read-error': {
+      what: 'A handler that catches a failed read hides it',
+      seed: 2,
+      marks: { 'damage-flag': 'null' },
+    },
+  }),
+  ...bySeeds(/^no machine fails:/, {
+    'read-error-fails-command': {
+      what: 'A failed read counts as a failure of the command, which becomes skippable',
+      seed: 2,
+      marks: { 'damage-is-no-failure': 'false' },
+    },
+  }),
+  ...foundBy('tooling/integration-tests/test/paging/paged-nodes.test.ts', /from before the gap in the log/, {
+    'repair-behind-the-log': {
+      what: 'A repair takes a checkpoint that the log does not continue',
+      marks: { 'repair-joins-log': 'term' },
+    },
+  }),
+  ...foundBy('packages/core/test/checkpoint/views.test.ts', /an inner node that overflowed/, {
+    'overflowed-node-reused': {
+      what: 'A stored inner node that overflowed is reused although the next child has changed',
+      marks: { 'inner-lookahead': '0' },
+    },
+  }),
+  ...bySeeds(/^an unverified state is never used: .* after it had reached/, {
+    'reads-during-replay': {
+      what: 'A repaired node answers weak reads before it has applied as much as before',
+      seed: 3,
+      marks: { 'serves-from': 'Number.POSITIVE_INFINITY' },
+    },
+  }),
+];

@@ -1,0 +1,70 @@
+import { PAGING_POINTS, type PagingPoint } from '../world/traps.ts';
+import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
+import { bitsOfPart, rot } from './rotten-part.ts';
+
+/** A chunk of a running node's view rots, either just before it is read, or at a place where it may stay unnoticed for a while. */
+const rottenView: Fault = {
+  name: 'rotten chunk of a view',
+  draw: (random, nodes) => ({
+    target: drawTarget(random, nodes),
+    isRead: random.chance(0.4),
+    where: random.next(),
+  }),
+  inject: (world, params) => {
+    const member = targetOf(world, params);
+    const { paged, live, sim, id } = member;
+    if (live === null || paged?.root == null || !world.budget.rot(id)) return null;
+    if (params.isRead === true) {
+      paged.beforeRead = (part) => void rot(member, bitsOfPart(sim.disk, part, 0));
+      return () => {
+        paged.beforeRead = null;
+      };
+    }
+    // If the older checkpoint needs the chunk too, only the peers can repair it.
+    const { checkpoints } = world.truth;
+    const older = new Set(checkpoints.partsOf(checkpoints.of(id)[0]?.root ?? paged.root));
+    const parts = checkpoints.partsOf(paged.root).filter((part) => older.has(part));
+    const part = parts[Math.floor(Number(params.where) * parts.length)] ?? paged.root;
+    return rot(member, bitsOfPart(sim.disk, part, 0)) ? nothing : null;
+  },
+};
+
+/** The disk fails a view's next read, and up to two more. The data stays intact, so even a sole voter must recover. */
+const failedViewRead: Fault = {
+  name: 'failed read of a view',
+  draw: (random, nodes) => ({ target: drawTarget(random, nodes), times: 1 + random.below(3) }),
+  inject: (world, params) => {
+    const member = targetOf(world, params);
+    const { paged, live, sim, id } = member;
+    if (live === null || paged === null) return null;
+    if (world.settings.nodes === 1) world.truth.checkpoints.rotten.add(id);
+    else if (!world.budget.rot(id)) return null;
+    paged.beforeRead = () => {
+      // The further failures can hit the log, or the next start.
+      member.excused ||= params.times !== 1;
+      sim.disk.fail({ kind: 'read', times: Number(params.times) });
+    };
+    return () => {
+      paged.beforeRead = null;
+    };
+  },
+};
+
+/** The next paged node to reach a point crashes there. */
+const crashWhilePaging: Fault = {
+  name: 'crash while paging',
+  draw: (random) => ({
+    point: random.pick(PAGING_POINTS),
+    ending: random.pick(['power loss', 'kill']),
+    downMs: Math.round(random.between(20, 2_000)),
+  }),
+  inject: (world, { point, ending, downMs }) => {
+    world.traps.atPaging(point as PagingPoint, ending as 'kill', (member) =>
+      world.bootAfter(member, Number(downMs)),
+    );
+    return nothing;
+  },
+};
+
+/** The faults that only runs with paging have. */
+export const PAGING_FAULTS: readonly Fault[] = [rottenView, failedViewRead, crashWhilePaging];

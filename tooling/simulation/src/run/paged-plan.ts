@@ -1,0 +1,87 @@
+import { SimRandom } from '@smalti/simulator';
+import { crashAtInstall } from '../faults/crash-at-install.ts';
+import { flippedState } from '../faults/flipped-state.ts';
+import { fullDisk } from '../faults/full-disk.ts';
+import { isolation } from '../faults/isolation.ts';
+import { kill } from '../faults/kill.ts';
+import { PAGING_FAULTS } from '../faults/paging.ts';
+import { idsOf, type Settings } from '../world/settings.ts';
+import { draw, drawCheckpoints, drawOften, type Plan } from './plan.ts';
+
+const KIB = 1024;
+const PREFIX = 'paged-';
+
+/** These workloads need the keyspace in the state machine, or test parts that have no group. */
+const UNFIT_WORKLOADS: ReadonlySet<string> = new Set([
+  'collections',
+  'lone programs',
+  'checkpoints by themselves',
+  'client sessions by themselves',
+  'checkpoints mixed up',
+  'flood',
+]);
+
+/** A sole voter survives only the faults that leave its data intact. */
+const SOLE_VOTER_FAULTS: ReadonlySet<string> = new Set([
+  'slow disk',
+  'hanging sync',
+  'full disk',
+  'kill',
+  'pause',
+  'clock jump',
+  'crash at a disk operation',
+  'failed read of a view',
+  'crash while paging',
+]);
+
+/** In this format, many inner nodes end because their ninth child does not fit, and it would if its entry were a byte shorter. */
+const OVERFLOWING_FORMAT = { version: 1, minBytes: 256, targetBytes: 315, maxBytes: 316 };
+
+/** Returns the name of the paged seed with this number. Such seeds are apart from the others, which draw no paging. */
+export function pagedSeed(number: number | string): string {
+  return `${PREFIX}${number}`;
+}
+
+export function isPagedSeed(seed: number | string): boolean {
+  return String(seed).startsWith(PREFIX);
+}
+
+/** Samples an ordinary plan, and adds paging and its faults. */
+export function drawPaged(seed: string, lengthMs = 15_000): Plan {
+  const random = new SimRandom(`paging ${seed}`);
+  const nodes = random.pick([1, 3, 3, 3, 3, 5]);
+  const plan = draw(seed, { nodes, lengthMs });
+  const isSole = nodes === 1;
+  const checkpoints = drawCheckpoints(random, nodes + plan.settings.others);
+  const { bounds } = plan.settings;
+  const settings: Settings = {
+    ...plan.settings,
+    ...(isSole ? { founding: 'first' } : {}),
+    quiet: false,
+    // By default the collector does not run in the first minute of a process.
+    bounds: { ...bounds, chunks: { ...bounds?.chunks, graceMs: 0 } },
+    checkpoints: {
+      ...checkpoints,
+      ...(random.chance(1 / 5) ? { format: OVERFLOWING_FORMAT } : {}),
+      smallPacks: idsOf(plan.settings).filter(() => random.chance(0.8)),
+    },
+    paging: {
+      share: isSole ? 0.9 : random.pick([0.5, 0.8, 1]),
+      cacheBytes: [0, 8 * KIB, 32 * KIB, 32 * KIB, 256 * KIB],
+      overlayBytes: random.pick([[4 * KIB, 16 * KIB], [4 * KIB, 16 * KIB, 64 * KIB, 256 * KIB], [128 * KIB]]),
+    },
+  };
+  const run = { nodes: idsOf({ nodes, others: 0 }), lengthMs };
+  const added = [...PAGING_FAULTS, fullDisk, kill, isolation, crashAtInstall, flippedState].flatMap((fault) =>
+    drawOften(random, fault, random.pick(PAGING_FAULTS.includes(fault) ? [0, 3, 8] : [0, 1, 2]), run),
+  );
+  // With all the ordinary faults, the nodes would seldom live long enough to page.
+  const share = random.pick([0, 0.3, 1]);
+  const faults = [...plan.faults.filter(() => random.chance(share)), ...added]
+    .filter(({ fault }) => !isSole || SOLE_VOTER_FAULTS.has(fault))
+    .sort((a, b) => a.at - b.at);
+  const workloads = [...new Set([...plan.workloads, 'weak reads', 'refusals'])].filter(
+    (name) => !UNFIT_WORKLOADS.has(name) && name !== 'quiet group' && !(isSole && name === 'members'),
+  );
+  return { settings, workloads, faults, lengthMs };
+}

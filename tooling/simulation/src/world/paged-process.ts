@@ -1,0 +1,194 @@
+import type { CheckpointView, PartName, SnapshotStore } from '@smalti/core';
+import type { GroupStatus, PagingOptions } from '@smalti/raft';
+import { SimRandom } from '@smalti/simulator';
+import type { Member } from './member.ts';
+import type { PagedHooks } from './paged-machine.ts';
+import type { PagingSettings } from './settings.ts';
+import type { World } from './world.ts';
+
+/** A node applies nothing above this multiple of its overlay's limit, or above the second if it cannot write a checkpoint. */
+const PAUSE_FACTOR = 2;
+const STUCK_PAUSE_FACTOR = 4;
+/** The share of processes whose machine needs full passes, and the share of views that a machine declines. */
+const FULL_PASS_SHARE = 1 / 3;
+const DECLINED_SHARE = 1 / 8;
+
+/** Observes one process of a node that runs with `paging`, and injects the faults that must hit one of its reads. */
+export class PagedProcess implements PagedHooks {
+  readonly options: Required<PagingOptions>;
+  readonly hasFullPasses: boolean;
+  /** The store that the node uses. */
+  readonly store: SnapshotStore;
+  failedReads = 0;
+  /** The root of the view that the machine received last. */
+  root: PartName | null = null;
+  /** Called once, just before a view next reads a chunk that the store has. */
+  beforeRead: ((part: PartName) => void) | null = null;
+  /**
+   * The status when damage was found, until pending promises have settled. A listener that receives an earlier event late needs it,
+   * because the repair sets the applied index back.
+   */
+  beforeRepair: GroupStatus | null = null;
+  readonly #world: World;
+  readonly #member: Member;
+  readonly #alive: () => boolean;
+  readonly #random: SimRandom;
+  #isInspecting = false;
+  #pendingPuts = 0;
+  /** True from the report of damage until the next install. */
+  #isDamaged = false;
+
+  /** Returns null if this start of the node is unpaged. */
+  static draw(
+    world: World,
+    member: Member,
+    settings: PagingSettings,
+    store: SnapshotStore,
+    alive: () => boolean,
+  ): PagedProcess | null {
+    member.starts += 1;
+    const random = new SimRandom(`paging ${member.id} ${member.starts} ${world.settings.seed}`);
+    const isPaged = random.chance(settings.share);
+    if (member.starts > 1 && isPaged !== (member.paged !== null)) world.count('paging switched');
+    return isPaged ? new PagedProcess(world, member, random, settings, store, alive) : null;
+  }
+
+  private constructor(
+    world: World,
+    member: Member,
+    random: SimRandom,
+    settings: PagingSettings,
+    store: SnapshotStore,
+    alive: () => boolean,
+  ) {
+    this.#world = world;
+    this.#member = member;
+    this.#alive = alive;
+    this.#random = random;
+    this.options = {
+      cacheBytes: random.pick(settings.cacheBytes),
+      overlayBytes: random.pick(settings.overlayBytes),
+    };
+    this.hasFullPasses = random.chance(FULL_PASS_SHARE);
+    this.store = this.#observed(store);
+    world.count('paged start');
+    world.tell(`${member.id} pages with ${JSON.stringify(this.options)}`);
+    const unlisten = member.sim.disk.onOperation(({ kind, path }) => {
+      if (!alive()) unlisten();
+      // Only the collector writes to a pack while no chunk is being put.
+      else if (kind === 'write' && /\/pack-\d+$/.test(path) && this.#pendingPuts === 0)
+        this.#reach('while the collector moves a chunk');
+    });
+  }
+
+  declines(): boolean {
+    const declines = this.#random.chance(DECLINED_SHARE);
+    if (declines) this.#world.count('view declined');
+    return declines;
+  }
+
+  inspect<T>(work: () => T): T {
+    this.#isInspecting = true;
+    try {
+      return work();
+    } finally {
+      this.#isInspecting = false;
+    }
+  }
+
+  applying(overlayBytes: number): void {
+    const factor = overlayBytes / this.options.overlayBytes;
+    if (factor <= PAUSE_FACTOR) return;
+    this.#world.count('overlay above twice its limit');
+    if (factor > STUCK_PAUSE_FACTOR || !this.#member.wasFull)
+      this.#violate(
+        'the overlay is bounded',
+        `applies a command with an overlay of ${overlayBytes} bytes, and its limit is ${this.options.overlayBytes}`,
+      );
+  }
+
+  opened({ root }: CheckpointView): void {
+    this.root = root;
+    if (this.#member.condition === 'up') this.#reach('after a view is opened for an install');
+  }
+
+  stored({ root }: CheckpointView): void {
+    this.root = root;
+    const manifest = this.store.manifests().find((each) => each.root === root);
+    this.#world.count(manifest === undefined ? 'private checkpoint' : 'snapshot stored');
+    if (manifest?.agreed !== true) this.#reach('after stored, before the agreement');
+  }
+
+  misused(what: string): void {
+    this.#violate('an unverified state is never used', `has a state machine whose ${what}`);
+  }
+
+  /** Called when the node reports that its paged state is damaged. */
+  damaged(message: string): void {
+    const { truth } = this.#world;
+    const { id } = this.#member;
+    this.#isDamaged = true;
+    this.#world.count('paged state damaged');
+    this.beforeRepair = this.#member.group?.status() ?? null;
+    this.#world.starting += 1;
+    this.#world.sim.schedule(0, 'promises have settled', () => {
+      this.#world.starting -= 1;
+      this.beforeRepair = null;
+    });
+    if (!truth.checkpoints.rotten.has(id) && !truth.mirror(id).damaged)
+      this.#violate('a view keeps its chunks', `has a sound disk, but reports: ${message}`);
+  }
+
+  /** Called when a state has been installed. */
+  restored(): void {
+    const isFetched = this.#world.truth.checkpoints.isInstalling(this.#member.id);
+    if (this.#isDamaged) this.#world.count(isFetched ? 'repair from peers' : 'local repair');
+    this.#isDamaged = false;
+  }
+
+  #observed(store: SnapshotStore): SnapshotStore {
+    return {
+      descriptor: store.descriptor,
+      durable: store.durable ?? false,
+      manifests: () => store.manifests(),
+      has: (name) => store.has(name),
+      get: (name, done) => store.get(name, done),
+      getNow: (name) => this.#getNow(store, name),
+      put: (parts, done) => {
+        this.#pendingPuts += 1;
+        store.put(parts, (error) => {
+          this.#pendingPuts -= 1;
+          if (this.#member.group?.status().checkpoints?.cutting != null) this.#reach('during a cut');
+          if (this.#alive()) done(error);
+        });
+      },
+      commit: (manifest, done) => store.commit(manifest, done),
+      drop: (anchor, done) => store.drop(anchor, done),
+      lease: (root, untilMs) => store.lease(root, untilMs),
+      onFault: (listener) => store.onFault?.(listener),
+      close: (done) => store.close(done),
+    };
+  }
+
+  #getNow(store: SnapshotStore, name: PartName): Uint8Array | null {
+    if (this.#isInspecting) return this.#world.truth.checkpoints.bytesOf(name);
+    const { beforeRead } = this;
+    if (beforeRead !== null && store.has(name)) {
+      this.beforeRead = null;
+      beforeRead(name);
+    }
+    const bytes = store.getNow?.(name) ?? null;
+    if (bytes !== null) return bytes;
+    this.failedReads += 1;
+    this.#world.count('failed read');
+    return null;
+  }
+
+  #reach(point: Parameters<World['traps']['paging']>[1]): void {
+    if (this.#alive()) this.#world.traps.paging(this.#member.id, point);
+  }
+
+  #violate(invariant: string, what: string): void {
+    if (this.#alive()) this.#world.truth.violate(invariant, `${this.#member.id} ${what}`);
+  }
+}

@@ -1,0 +1,44 @@
+import { seeds, THOROUGH } from '@smalti/config/thorough';
+import { describe, expect, it } from 'vitest';
+import { timelineOf } from '../src/run/failure.ts';
+import { drawPaged, pagedSeed } from '../src/run/paged-plan.ts';
+import { runPlan } from '../src/run/run-plan.ts';
+import { Totals } from '../src/run/totals.ts';
+import { INSTALL_STEPS, PAGING_POINTS } from '../src/world/traps.ts';
+
+/** These seeds are cheap, and together they reach all the `SITUATIONS`. */
+const DEFAULT_SEEDS = [11, 26, 57];
+
+const SITUATIONS = [
+  'paging switched',
+  'view declined',
+  'snapshot stored',
+  'private checkpoint',
+  'rotten chunk of a view',
+  'failed read of a view',
+  'local repair',
+  ...PAGING_POINTS.map((point) => `paged crash ${point}`),
+];
+/** A few seeds reach these only by luck, which any change of the product's timing can end. */
+const RARE_SITUATIONS = [
+  'overlay above twice its limit',
+  'repair from peers',
+  ...INSTALL_STEPS.map((step) => `paged crash in an install, ${step}`),
+];
+
+describe('paged nodes violate no invariant', () => {
+  const totals = new Totals();
+  for (const seed of seeds(DEFAULT_SEEDS, 100).map(pagedSeed)) {
+    it(`seed ${seed}`, async () => {
+      const outcome = await runPlan(drawPaged(seed));
+      const { violation } = outcome;
+      expect(violation === null ? '' : [violation.what, ...timelineOf(outcome)].join('\n')).toBe('');
+      totals.add(outcome);
+    });
+  }
+
+  it('the runs reached every crash point, and every kind of damage and repair', () => {
+    const wanted = THOROUGH ? [...SITUATIONS, ...RARE_SITUATIONS] : SITUATIONS;
+    expect(wanted.filter((name) => !totals.faults[name])).toEqual([]);
+  });
+});
