@@ -80,9 +80,9 @@ export class CheckedSnapshot implements Snapshot {
   }
 
   /** Releases the view if the snapshot has no use for it. */
-  stored(view: CheckpointView): void {
+  stored(view: CheckpointView, isPrivate = false): void {
     if (this.#open().stored === undefined) view.release();
-    else this.#call('stored', view);
+    else this.#call('stored', view, isPrivate);
   }
 
   /** Never throws, because a failed release leaves the state intact. Further calls do nothing. */

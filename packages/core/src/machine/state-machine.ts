@@ -213,8 +213,11 @@ export interface Snapshot {
    * this node.
    *
    * If `openSnapshot` has returned null, the runtime calls this on the result of `emptySnapshot`, right after `installSnapshot`.
+   *
+   * @param isPrivate true if the checkpoint was written only to free memory. It does not survive a restart, so a machine with its own
+   *   database should keep the root that it recorded earlier.
    */
-  stored?(view: CheckpointView): void;
+  stored?(view: CheckpointView, isPrivate?: boolean): void;
   /**
    * True if the state has no copy besides a view and the changes since, as with a `PagedStore` alone. The periodic checkpoint that reads
    * the whole state is then replaced by a check of the stored chunks.

@@ -138,7 +138,7 @@ export class Pager {
     this.#storedAt = captured.at.index;
     const before = this.#overlayBytes();
     try {
-      captured.machine?.stored?.(paging.views.open(checkpoint));
+      captured.machine?.stored?.(paging.views.open(checkpoint), captured.isPrivate);
     } catch (error) {
       applier.fail(machineError(`stored of the snapshot of ${machine.descriptor.name}`, error));
     }
