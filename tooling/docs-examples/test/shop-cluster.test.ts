@@ -2,7 +2,8 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { MachineContext } from 'smalti';
 import { testCluster } from 'smalti/testing';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { PagedTable } from '../src/sqlite/paged-table.ts';
 import { shop } from '../src/sqlite/shop.ts';
 import { countRows, TOTALS, temporary } from './shop.ts';
 
@@ -52,4 +53,24 @@ it('writes only the rows that differ in a restart and in a catch-up, and all if 
   await cluster.node('n3').close();
   writeFileSync(join(home, 'n3', 'shop.db'), 'no database');
   expect(await restart(960)).toBeGreaterThan(200);
+});
+
+it('keeps its table in a restart after a burst of writes, which only private checkpoints hold', async () => {
+  const directory = temporary();
+  const cluster = await testCluster({
+    nodes: 1,
+    machine: { ...shop, open: ({ id }: MachineContext) => shop.open({ id, directory }) },
+    paging: { overlayBytes: 4_096 },
+  });
+  onTestFinished(() => cluster.close());
+  const node = cluster.node('n1');
+  await cluster.run(node.group.checkpoints.take());
+  await Promise.all(
+    Array.from({ length: 120 }, (_, id) => node.execute({ type: 'put', id, name: 'tea', stock: 5 })),
+  );
+  const rebuild = vi.spyOn(PagedTable.prototype, 'emptySnapshot');
+  onTestFinished(() => rebuild.mockRestore());
+  for (let restarts = 0; restarts < 2; restarts++)
+    expect(await (await cluster.restart('n1')).query(TOTALS)).toEqual([{ products: 120, stock: 600 }]);
+  expect(rebuild).not.toHaveBeenCalled();
 });

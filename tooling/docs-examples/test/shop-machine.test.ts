@@ -89,6 +89,32 @@ it.each([
   snapshot.release();
 });
 
+it('never gives a command a wrong row of its database', () => {
+  const { directory, machine } = stocked();
+  const db = new DatabaseSync(join(directory, 'shop.db'));
+  db.exec('UPDATE products SET stock = 7 WHERE id = 2; DELETE FROM products WHERE id = 4');
+  db.close();
+  const sell = (id: number, count: number) => machine.apply({ type: 'sell', id, count }, {} as ApplyContext);
+  expect(() => sell(2, 5)).toThrow('fewer than 5');
+  expect(sell(4, 1)).toEqual([]);
+});
+
+it.each([
+  { rows: 10, differing: 5_000, isRebuilt: false },
+  { rows: 10, differing: 5_001, isRebuilt: true },
+  { rows: 12_000, differing: 6_000, isRebuilt: false },
+  { rows: 12_000, differing: 6_001, isRebuilt: true },
+  { rows: 10 ** 7, differing: 100_001, isRebuilt: true },
+])('with $differing differences in $rows rows, is rebuilt: $isRebuilt', ({ rows, differing, isRebuilt }) => {
+  const machine = create();
+  onTestFinished(() => void machine.close?.());
+  function* changesSince() {
+    for (let id = 0; id < differing; id++) yield { key: Buffer.from(String(id)), value: undefined };
+  }
+  const view = { root: null, length: rows, changesSince, release() {} } as unknown as CheckpointView;
+  expect(machine.openSnapshot?.(view, 1) === null).toBe(isRebuilt);
+});
+
 it('does not trust its old root if the process ends between the swap of a rebuild and stored', () => {
   const { directory, machine } = stocked();
   const view = {

@@ -10,8 +10,10 @@ import {
   textCodec,
 } from 'smalti';
 
-/** An install applies up to this many changes in one event loop turn. With more, the table is rebuilt in time slices. */
-const MAX_CHANGES = 5_000;
+/** An install blocks the event loop while it writes its changes. With more than this many, the table is rebuilt in time slices. */
+const MAX_CHANGES = 100_000;
+/** Above this many changes, the table is also rebuilt if more than half of its rows differ. */
+const FEW_CHANGES = 5_000;
 const MAX_RESULT_ROWS = 10_000;
 /** No checkpoint has this root, so `changesSince` returns null for it. */
 const UNKNOWN_ROOT = 'unknown';
@@ -75,9 +77,10 @@ export class PagedTable {
     this.#db.exec('COMMIT');
   }
 
-  /** Reads a row for a command, which must see the earlier writes of its batch. */
-  get(id: number): Row | undefined {
-    return this.#sql(`SELECT * FROM ${this.#name} WHERE id = ?`).get(id);
+  /** Reads a row for a command. SQLite has no checksums, so the row comes from the store, whose reads are verified. */
+  get(id: number): Values | undefined {
+    const value = this.#store.get(keyOf(id));
+    return value && values.decode(value);
   }
 
   /** Replaces a row, or deletes it if `row` is undefined. Commands must write through this method alone. */
@@ -117,9 +120,9 @@ export class PagedTable {
         if (isDeepStrictEqual(rows.map(Object.values), expected)) return items;
         throw new Error(`${this.#file} has a wrong row after the id ${after}`);
       },
-      stored: (view) => {
+      stored: (view, isPrivate) => {
         captured.stored(view);
-        this.#transaction(() => this.#rebase(view.root, serial));
+        if (!isPrivate) this.#transaction(() => this.#rebase(view.root, serial));
       },
       append() {},
       release() {
@@ -132,17 +135,18 @@ export class PagedTable {
   /** Collects what differs between the table and the view. Returns null if that is unknown, or too much. */
   openSnapshot(view: CheckpointView): Incoming | null {
     const root = this.#sql('SELECT root FROM base').get()?.root as CheckpointView['root'];
-    const written = this.#sql('SELECT id FROM written LIMIT ?').all(MAX_CHANGES + 1);
-    const differences = written.length > MAX_CHANGES ? null : view.changesSince(root);
+    const limit = Math.min(Math.max(view.length >>> 1, FEW_CHANGES), MAX_CHANGES);
+    // Every row differs from the empty state, so a new node need not count them.
+    if (root === null && view.length > limit) return null;
+    const written = this.#sql('SELECT id FROM written LIMIT ?').all(limit + 1);
+    const differences = written.length > limit ? null : view.changesSince(root);
     if (differences === null) return null;
-    const changes = new Map<number, Uint8Array | undefined>();
-    for (const { id } of written) changes.set(Number(id), view.seek(keyOf(Number(id))).value);
-    for (const { key, value } of differences)
-      if (changes.set(idOf(key), value).size > MAX_CHANGES) return null;
+    const ids = new Set(written.map(({ id }) => Number(id)));
+    for (const { key } of differences) if (ids.add(idOf(key)).size > limit) return null;
     const snapshot = PagedStore.snapshotOf(view);
     const install = () => {
       this.#transaction(() => {
-        for (const [id, value] of changes) this.#put(this.#name, id, value);
+        for (const id of ids) this.#put(this.#name, id, view.seek(keyOf(id)).value);
         this.#rebase(view.root);
       });
       this.#store.install(snapshot);

@@ -30,13 +30,13 @@ function open({ directory }: MachineContext): SnapshotStateMachine<Command, Quer
       if (command.type === 'put' && isName(command.name) && isCount(command.stock)) {
         table.write(id, [command.name, command.stock]);
       } else if (command.type === 'sell' && isCount(command.count)) {
-        const product = table.get(id) as { name: string; stock: number } | undefined;
-        if (product === undefined || product.stock < command.count)
+        const [name, stock] = (table.get(id) ?? []) as [name?: string, stock?: number];
+        if (name === undefined || stock === undefined || stock < command.count)
           throw new RejectCommand(
             'SOLD_OUT',
             `fewer than ${command.count} of the product ${id} are in stock`,
           );
-        table.write(id, [product.name, product.stock - command.count]);
+        table.write(id, [name, stock - command.count]);
       } else if (command.type === 'delete') {
         table.write(id, undefined);
       } else {
