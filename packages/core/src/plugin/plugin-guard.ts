@@ -101,11 +101,12 @@ export class PluginGuard {
     wanted: Shape,
   ): () => Target[Key] {
     const name = this.nameOf(owner + key);
-    const read = (): Target[Key] => withShape(target[key], wanted, name, 'has');
-    let valid = attempt(name, read);
+    let valid = attempt(name, () => withShape(target[key], wanted, name, 'has'));
     return () => {
       try {
-        valid = read();
+        const value = target[key];
+        // Unlike an object, a number that was valid cannot have become invalid.
+        if (typeof value !== 'number' || value !== valid) valid = withShape(value, wanted, name, 'has');
       } catch (error) {
         this.#refuse(name, error);
       }

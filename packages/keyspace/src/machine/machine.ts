@@ -417,7 +417,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
 
   /** How far group time is ahead of calendar time, in milliseconds. */
   get leadMs(): number {
-    return loggedLead(this.#database) ?? 0;
+    return this.#databases.system.isEmpty ? 0 : (loggedLead(this.#database) ?? 0);
   }
 
   calendarLead(version: number): number | null {
@@ -460,7 +460,9 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   }
 
   nextDeadline(version = 1): number | null {
-    return earlier(this.#databases.deadline, queueDeadline(this.#database.system, version));
+    const { deadline, system } = this.#databases;
+    // A leader calls this after every write, and finding that no queue has an alarm takes several lookups.
+    return system.isEmpty ? deadline : earlier(deadline, queueDeadline(this.#database.system, version));
   }
 
   query(query: KvQuery): KvResult {

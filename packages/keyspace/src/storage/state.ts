@@ -103,6 +103,11 @@ export class KvState {
     return this.#storedKeys - this.#expired;
   }
 
+  /** True if the database has no keys, not even expired ones. */
+  get isEmpty(): boolean {
+    return this.#storedKeys === 0;
+  }
+
   /** The estimated memory of the database, in bytes. */
   get memory(): number {
     return this.#items.memory + this.#collections.memory;

@@ -20,9 +20,9 @@ export class DrainRate {
 
   /** Records that `amount` has left the queue. */
   drained(amount: number): void {
-    this.#roll();
-    this.#now += amount;
     this.#drainedAt = this.#clock.now();
+    this.#roll(this.#drainedAt);
+    this.#now += amount;
   }
 
   /** Records that an empty queue received an item. The idle time before that does not count as a stall. */
@@ -50,14 +50,15 @@ export class DrainRate {
 
   /** Returns the amount that drained within the last `windowMs`. */
   #lately(): number {
-    this.#roll();
-    const into = this.#clock.now() - this.#window * this.#windowMs;
+    const time = this.#clock.now();
+    this.#roll(time);
+    const into = time - this.#window * this.#windowMs;
     // Add the share of the previous window that lies within the last `windowMs`.
     return this.#now + (this.#before * Math.max(0, this.#windowMs - into)) / this.#windowMs;
   }
 
-  #roll(): void {
-    const window = Math.floor(this.#clock.now() / this.#windowMs);
+  #roll(time: number): void {
+    const window = Math.floor(time / this.#windowMs);
     if (window === this.#window) return;
     this.#before = window === this.#window + 1 ? this.#now : 0;
     this.#now = 0;

@@ -151,7 +151,8 @@ export class Proposals {
   /** Called at the end of each event loop turn. `busy` is true while commands must wait, as when a batch is being written. */
   turn(busy: boolean): void {
     this.#replies.pay();
-    this.#slow?.turn(busy || !hasRoom(this.#backlog.room), this.#markQueues);
+    // Computing the room reads the clock, and the result matters only to parked commands.
+    this.#slow?.turn(busy || (!this.#slow.parked.isEmpty && !hasRoom(this.#backlog.room)), this.#markQueues);
     if (this.#context.consensus.leads && !busy && !this.#slow?.holdsLog) this.#propose();
   }
 

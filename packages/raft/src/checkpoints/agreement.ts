@@ -145,7 +145,7 @@ export class Agreement {
       newsAt,
       bytes,
       entries,
-      stateBytes: this.#stateBytes(),
+      stateBytes: this.#stateBytes,
       wanted: this.#reports.wanted,
       wroteAt: this.#wroteAt,
       now,

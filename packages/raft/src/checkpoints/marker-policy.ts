@@ -20,8 +20,8 @@ export interface MarkerView {
   /** The size of the log since the newest checkpoint marker entry. */
   readonly bytes: number;
   readonly entries: number;
-  /** The size of the newest checkpoint, or 0. */
-  readonly stateBytes: number;
+  /** Returns the size of the newest checkpoint, or 0. It asks the store, so it is called only once the log has passed a threshold. */
+  readonly stateBytes: () => number;
   /** A member has requested a checkpoint at or after this index; 0 if none has. */
   readonly wanted: Index;
   /** When this leader last wrote a checkpoint marker entry, on its monotonic clock; null if never. */
@@ -49,14 +49,17 @@ const MIN_LOG_SHARE = 1 / 2;
 export function markerIn(rules: MarkerRules, view: MarkerView): number {
   const { markerIndex, newsAt, bytes, entries, wanted } = view;
   const hasChanged = newsAt > markerIndex;
-  const isLogLong = bytes >= view.stateBytes * MIN_LOG_SHARE;
-  if (hasChanged && bytes >= rules.everyBytes && (isLogLong || !rules.scaled.bytes)) return 0;
-  if (hasChanged && entries >= rules.everyEntries && (isLogLong || !rules.scaled.entries)) return 0;
+  if (hasChanged && bytes >= rules.everyBytes && (!rules.scaled.bytes || isLogLong(view))) return 0;
+  if (hasChanged && entries >= rules.everyEntries && (!rules.scaled.entries || isLogLong(view))) return 0;
   // Without changes a new checkpoint should equal the last one. In that case a checkpoint is taken only to find corrupt data, or for a
   // member that lacks the last checkpoint.
   const everyMs = hasChanged ? Math.min(rules.everyMs, rules.fullEveryMs) : rules.fullEveryMs;
   const byTime = Math.max(0, view.markerTime + everyMs - view.groupTime);
   return wanted <= markerIndex ? byTime : Math.min(byTime, byRequestIn(view));
+}
+
+function isLogLong({ bytes, stateBytes }: MarkerView): boolean {
+  return bytes >= stateBytes() * MIN_LOG_SHARE;
 }
 
 function byRequestIn({ wroteAt, now }: MarkerView): number {

@@ -38,6 +38,9 @@ export function boundClock(
 /** Returns the lead that this leader must log in place of `leadMs`, or null if `leadMs` is right or no majority shows otherwise. */
 export function dueLead(core: Core, now: number, wall: number, leadMs: number): number | null {
   if (core.role !== 'leader') return null;
+  const time = groupTime(core, now, wall);
+  // This runs in every event loop turn. A lead of 0 is right while no clock at all is far behind group time.
+  if (leadMs === 0 && time - (now + slowestClock(core, wall - now)) < MIN_GROWTH_MS) return null;
   const own = wall < MIN_WALL_MS ? undefined : { min: wall - now, max: wall - now, at: now };
   const boundsOf = (key: MemberKey): ClockBounds | undefined => {
     const bounds = key === core.options.self ? own : core.clocks.bounds.get(key);
@@ -46,7 +49,6 @@ export function dueLead(core: Core, now: number, wall: number, leadMs: number): 
     return { ...bounds, max: Math.max(bounds.max, core.clocks.peers.get(key) ?? bounds.max) };
   };
   const { configuration } = core.log;
-  const time = groupTime(core, now, wall);
   // A majority of the clocks shows `latest` or less, and a majority shows `earliest` or more.
   const latest = now - quorumValue(configuration, (key) => -(boundsOf(key)?.max ?? Number.POSITIVE_INFINITY));
   if (time - latest >= leadMs + MIN_GROWTH_MS) return Math.floor(time - latest);
@@ -54,6 +56,13 @@ export function dueLead(core: Core, now: number, wall: number, leadMs: number): 
   const earliest = now + quorumValue(configuration, (key) => boundsOf(key)?.min ?? Number.NEGATIVE_INFINITY);
   const needed = Math.max(0, Math.ceil(time - earliest));
   return needed === 0 || needed <= leadMs - MIN_SHRINKAGE_MS ? needed : null;
+}
+
+/** Returns the smallest upper bound on a clock, as an offset from the monotonic clock. `own` is the offset of this node's clock. */
+function slowestClock({ clocks }: Core, own: number): number {
+  let slowest = own;
+  for (const { max } of clocks.bounds.values()) slowest = Math.min(slowest, max);
+  return slowest;
 }
 
 /** A change of the lead of group time over calendar time, in milliseconds. */

@@ -78,7 +78,7 @@ export function recordRound(core: Core, message: Heartbeat): void {
   const freshness = roundsOf(core);
   const { answered, since } = freshness;
   if (message.round > (since.at(-1)?.round ?? 0)) {
-    const answer = answered.find(({ round }) => round === message.heard);
+    const answer = answered.findLast(({ round }) => round === message.heard);
     if (answer !== undefined) keep(since, { round: message.round, at: answer.at });
   }
   const known = since.findLast(({ round }) => round <= message.confirmed);

@@ -4,10 +4,22 @@ function majority(count: number): number {
   return Math.floor(count / 2) + 1;
 }
 
+/** The keys of each list of members. A key that is built anew must also be hashed anew by every map in which it is looked up. */
+const keysByList = new WeakMap<readonly Member[], readonly MemberKey[]>();
+
+function keysOf(members: readonly Member[]): readonly MemberKey[] {
+  let keys = keysByList.get(members);
+  if (keys === undefined) {
+    keys = members.map(keyOf);
+    keysByList.set(members, keys);
+  }
+  return keys;
+}
+
 function holdsIn(members: readonly Member[], yes: (key: MemberKey) => boolean): boolean {
   if (members.length === 0) return true;
   let count = 0;
-  for (const member of members) if (yes(keyOf(member))) count += 1;
+  for (const key of keysOf(members)) if (yes(key)) count += 1;
   return count >= majority(members.length);
 }
 
@@ -28,8 +40,17 @@ export function quorumIsLost(configuration: Configuration, no: (key: MemberKey) 
 }
 
 function reachedIn(members: readonly Member[], reachedBy: (key: MemberKey) => number): number {
-  const values = members.map((member) => reachedBy(keyOf(member))).sort((a, b) => b - a);
-  return values[majority(members.length) - 1] ?? Number.MAX_SAFE_INTEGER;
+  if (members.length === 0) return Number.MAX_SAFE_INTEGER;
+  // This runs for every reply. For so few values, an insertion sort is several times as fast as `sort`.
+  const descending: number[] = [];
+  for (const key of keysOf(members)) {
+    const value = reachedBy(key);
+    let at = descending.length;
+    for (; at > 0 && (descending[at - 1] as number) < value; at--)
+      descending[at] = descending[at - 1] as number;
+    descending[at] = value;
+  }
+  return descending[majority(members.length) - 1] as number;
 }
 
 /** The highest value that a majority of the voters has reached. A joint configuration needs a majority of both voter sets. */
@@ -67,5 +88,5 @@ export function neededInDoubt(configuration: Configuration): MemberKey[] {
 
 /** Every voter of either configuration, once. */
 export function votersOf(configuration: Configuration): MemberKey[] {
-  return [...new Set([...configuration.voters, ...configuration.outgoing].map(keyOf))];
+  return [...new Set([...keysOf(configuration.voters), ...keysOf(configuration.outgoing)])];
 }

@@ -135,13 +135,14 @@ export class Ticker {
       return;
     }
     if (!this.#landed() || !this.#knows() || this.#proposeLead()) return;
-    if (!this.#isDue()) {
-      this.#release();
-      this.#arm();
+    const deadline = this.#deadline();
+    if (!this.#isDue(deadline)) {
+      // A released read may change the state, by way of a commit.
+      this.#arm(this.#release() ? this.#deadline() : deadline);
     } else if (this.#held.length > 0 || this.#context.platform.clock.now() >= this.#quietUntil) {
       this.#propose();
     } else {
-      this.#arm();
+      this.#arm(deadline);
     }
   }
 
@@ -179,8 +180,7 @@ export class Ticker {
     return this.#context.applied().term === this.#context.consensus.term;
   }
 
-  #isDue(): boolean {
-    const deadline = this.#deadline();
+  #isDue(deadline = this.#deadline()): boolean {
     return deadline !== null && deadline <= this.#context.consensus.groupTime;
   }
 
@@ -206,18 +206,18 @@ export class Ticker {
     else this.#release();
   }
 
-  /** Releases the reads that arrived at or before `until`. */
-  #release(until = Number.POSITIVE_INFINITY): void {
+  /** Releases the reads that arrived at or before `until`. Returns false if there were none. */
+  #release(until = Number.POSITIVE_INFINITY): boolean {
     const go = this.#held.filter(({ since }) => since <= until);
-    if (go.length === 0) return;
+    if (go.length === 0) return false;
     this.#held = this.#held.filter(({ since }) => since > until);
     for (const { goOn } of go) goOn();
     this.#context.wake();
+    return true;
   }
 
   /** Sets the timer for the deadline, but no earlier than the time at which the next tick is allowed. */
-  #arm(): void {
-    const deadline = this.#deadline();
+  #arm(deadline = this.#deadline()): void {
     if (deadline === null || this.#stopped) return;
     const now = this.#context.platform.clock.now();
     const wait = Math.min(

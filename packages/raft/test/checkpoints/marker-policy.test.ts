@@ -17,7 +17,7 @@ function view(changes: Partial<Record<keyof MarkerView, unknown>> = {}): MarkerV
     newsAt: 12 as Index,
     bytes: 100,
     entries: 2,
-    stateBytes: 1_000_000,
+    stateBytes: () => 1_000_000,
     wanted: 0 as Index,
     wroteAt: null,
     now: 5_000,
@@ -49,8 +49,8 @@ describe('a marker', () => {
     const rules = { ...RULES, scaled: { bytes: true, entries: true } };
     expect(markerIn(rules, view({ bytes: 499_999, entries: 9999 }))).toBe(40_000);
     expect(markerIn(rules, view({ bytes: 500_000 }))).toBe(0);
-    expect(markerIn(rules, view({ bytes: 4095, stateBytes: 0 }))).toBe(40_000);
-    expect(markerIn(rules, view({ bytes: 4095, stateBytes: 0, entries: 100 }))).toBe(0);
+    expect(markerIn(rules, view({ bytes: 4095, stateBytes: () => 0 }))).toBe(40_000);
+    expect(markerIn(rules, view({ bytes: 4095, stateBytes: () => 0, entries: 100 }))).toBe(0);
   });
 
   it('is due without any change if a member requests one because the last one failed there', () => {
