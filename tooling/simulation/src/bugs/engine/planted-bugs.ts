@@ -163,7 +163,7 @@ export const BUGS: readonly Bug[] = [
       what: 'A follower counts freshness from the receipt of a round, not from an earlier reply',
       seed: 2,
       file: FRESHNESS,
-      find: 'answered.find(({ round }) => round === message.heard)',
+      find: 'answered.findLast(({ round }) => round === message.heard)',
       replace: '{ at: core.now }',
     },
     'fresh-before-own-commit': {
