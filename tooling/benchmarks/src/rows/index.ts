@@ -12,6 +12,7 @@ import { keyspaceLoadRow } from './keyspace-load.ts';
 import { loadManyRow, loadRow } from './load.ts';
 import { locksRow } from './locks.ts';
 import { nodesRow } from './nodes.ts';
+import { pagingRow } from './paging.ts';
 import type { Build, Row } from './row.ts';
 import { steadyRow } from './steady.ts';
 import { getRow, pipelineRow, scriptRow, setRow } from './throughput.ts';
@@ -47,6 +48,7 @@ export function allRows(builds: readonly Build[]): Row[] {
     restartRow,
     restartManyRow,
     keyspaceLoadRow,
+    pagingRow,
     loadRow,
     loadManyRow,
     footprintRow,

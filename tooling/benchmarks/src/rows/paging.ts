@@ -1,0 +1,137 @@
+import { join } from 'node:path';
+import { freePorts } from '@smalti/config/free-port';
+import { NODE_OPTIONS } from '../node-options.ts';
+import { processorTime } from '../processor-time.ts';
+import { residentMemory } from '../resident-memory.ts';
+import { makeScratch, removeScratch } from '../scratch.ts';
+import { until, Worker } from '../systems/child.ts';
+import type { MachinePlace, MachineReport, MachineTask } from '../systems/machine-member.ts';
+import { FOR_CATCHING_UP } from './catch-up.ts';
+import type { Build, Contender, Measured, Row } from './row.ts';
+
+const ITEMS = 1_000_000;
+const MIB = 1024 * 1024;
+const PROGRAM = join(import.meta.dirname, '../systems/machine-member.ts');
+const LINES = {
+  restart: 'restart until the first read',
+  coldReads: 'then 10,000 scattered reads',
+  warmReads: 'the same reads again',
+  writes: '10,000 scattered writes and a checkpoint',
+  catchUp: 'CPU time of a catch-up on 1,000 changes',
+} as const;
+
+function ask(worker: Worker, task: MachineTask): Promise<MachineReport> {
+  worker.tell(task);
+  return worker.next<MachineReport>();
+}
+
+function untilReported(worker: Worker, what: string, holds: (report: MachineReport) => boolean) {
+  return until(what, async () => holds(await ask(worker, { type: 'report' })), 50);
+}
+
+/** Runs the cases on a follower, and the writes on the leader. CPU time and memory are those of that one process. */
+async function play(start: (index: number) => Worker, share: number): Promise<Map<string, Measured>> {
+  const items = ITEMS * share;
+  const workers = [0, 1, 2].map(start);
+  const reports = await Promise.all(workers.map((worker) => worker.next<MachineReport>()));
+  const leader = workers[reports.findIndex(({ leads }) => leads)];
+  if (leader === undefined) throw new Error('the group has no leader');
+  const index = workers.findIndex((worker) => worker !== leader);
+  /** The log is kept back to the second-newest checkpoint, so compacting all of it takes two. */
+  const compact = async (members: readonly Worker[]): Promise<number> => {
+    const { applied } = await ask(leader, { type: 'report' });
+    for (let i = 0; i < 2; i++) await ask(leader, { type: 'checkpoint' });
+    for (const member of members)
+      await untilReported(member, 'the log is compacted', ({ pruned }) => pruned >= applied);
+    return (await ask(leader, { type: 'report' })).applied;
+  };
+  await ask(leader, { type: 'write', items, count: items, round: 0 });
+  await compact(workers);
+
+  const measured = new Map<string, Measured>();
+  /** @param work returns its duration, or null if its CPU time is the result. */
+  const measure = async (
+    line: string,
+    { pid }: Worker,
+    count: number,
+    work: () => Promise<number | null>,
+  ) => {
+    const before = processorTime([pid]);
+    const ms = await work();
+    const cpuMs = processorTime([pid]) - before;
+    const more = { MiB: residentMemory(pid) / MIB };
+    measured.set(line, {
+      value: ms ?? cpuMs,
+      latency: null,
+      cpuUs: (cpuMs * 1_000) / count,
+      loadUs: null,
+      more,
+    });
+  };
+
+  await workers[index]?.kill();
+  const follower = start(index);
+  workers[index] = follower;
+  await measure(LINES.restart, follower, items, async () => (await follower.next<MachineReport>()).ms);
+  const scattered = { items, count: 10_000, round: 1 };
+  for (const line of [LINES.coldReads, LINES.warmReads])
+    await measure(
+      line,
+      follower,
+      scattered.count,
+      async () => (await ask(follower, { type: 'read', ...scattered })).ms,
+    );
+  await measure(LINES.writes, leader, scattered.count, async () => {
+    const { ms } = await ask(leader, { type: 'write', ...scattered, round: 2 });
+    return ms + (await ask(leader, { type: 'checkpoint' })).ms;
+  });
+  await compact(workers);
+
+  follower.signal('SIGSTOP');
+  await untilReported(leader, 'the follower is disconnected', ({ peers }) => peers === 1);
+  const count = 1_000;
+  await ask(leader, { type: 'write', items, count, round: 3 });
+  const target = await compact(workers.filter((worker) => worker !== follower));
+  await measure(LINES.catchUp, follower, count, async () => {
+    follower.signal('SIGCONT');
+    await untilReported(follower, 'the follower has caught up', ({ applied }) => applied >= target);
+    return null;
+  });
+  return measured;
+}
+
+function contender({ name, about, root }: Build, paging: boolean): Contender {
+  const measure: Contender['measure'] = async ({ share }) => {
+    const scratch = makeScratch();
+    const ports = await freePorts(3);
+    const started: Worker[] = [];
+    const start = (index: number): Worker => {
+      const directory = join(scratch, String(index));
+      const place: MachinePlace = { index, ports, directory, root, paging, checkpoints: FOR_CATCHING_UP };
+      const worker = new Worker(process.execPath, [PROGRAM, JSON.stringify(place)], { NODE_OPTIONS });
+      started.push(worker);
+      return worker;
+    };
+    try {
+      return await play(start, share);
+    } finally {
+      await Promise.all(started.map((worker) => worker.kill()));
+      removeScratch(scratch);
+    }
+  };
+  return { name, about, needs: [], measure };
+}
+
+export function pagingRow(builds: readonly Build[]): Row {
+  return {
+    name: 'paging',
+    title: 'A custom state machine with a million items of 120 B, with and without paging',
+    unit: 'ms',
+    each: 'item',
+    lines: Object.values(LINES),
+    contenders: [
+      contender({ ...(builds[0] as Build), name: 'smalti with paging' }, true),
+      ...builds.map((build) => contender(build, false)),
+    ],
+  };
+}
