@@ -12,6 +12,8 @@ export interface NodePlace {
   readonly log: string;
   readonly namespace: string | null;
   readonly env: Readonly<Record<string, string>>;
+  /** False if the node does not listen on its Redis port. */
+  readonly redis?: boolean;
 }
 
 /** The fields of `GET /status` that tests use. */
@@ -50,6 +52,14 @@ export interface NodeStatus {
       readonly entries: number;
       readonly bySource: Readonly<Record<string, number>>;
     };
+  } | null;
+  readonly checkpoints: {
+    readonly kept: readonly {
+      readonly marker: number;
+      readonly root: string;
+      readonly bytes: number;
+      readonly agreed: boolean;
+    }[];
   } | null;
   readonly digest: { readonly index: number; readonly sha256: string } | null;
 }
@@ -110,7 +120,8 @@ export class ClusterNode {
   launch(more: readonly string[] = []): void {
     if (this.alive) throw new Error(`${this.id} is running`);
     const { id, data, log, namespace, env } = this.place;
-    const places = ['--id', id, '--resp', this.resp, '--http', this.http, '--listen', this.listen];
+    const resp = this.place.redis === false ? [] : ['--resp', this.resp];
+    const places = ['--id', id, ...resp, '--http', this.http, '--listen', this.listen];
     const args = ['node', ...places, '--data', data, ...this.#flags, ...more];
     this.#program = new Program(args, { program: this.program, log, namespace, env });
   }

@@ -14,6 +14,8 @@ export interface ClusterOptions {
   readonly checkpoints?: Readonly<Record<string, number>>;
   /** If true, one node bootstraps the group and the others join it. By default, all nodes are initial members. */
   readonly joining?: boolean;
+  /** False for nodes without a Redis port, which a custom state machine cannot have. */
+  readonly redis?: boolean;
   /** Flags that every node is started with. */
   readonly flags?: readonly string[];
   /** The network namespace of each node. By default, all nodes run in this process's namespace. */
@@ -62,7 +64,7 @@ export class Cluster implements AsyncDisposable {
       const namespace = namespaces?.name(i) ?? null;
       const data = join(directory, id);
       const place = { id, host, ports: { resp, http, listen }, data, log: `${data}.log`, namespace };
-      return { ...place, env: env?.(id, directory) ?? {} };
+      return { ...place, env: env?.(id, directory) ?? {}, redis: options.redis ?? true };
     });
     const peers = places.map(({ id, host, ports: { listen } }) => `${id}=${host}:${listen}`).join(',');
     const named = options.joining === true ? [] : ['--peers', peers];
