@@ -275,6 +275,28 @@ describe('a lost chunk', () => {
     await cluster.expectHealthy(501);
   });
 
+  it('of a diverged node is fetched, once the saver has given up on its state', async () => {
+    let giveUp = () => {};
+    const saving = new Promise<void>((resolve) => {
+      giveUp = resolve;
+    });
+    const saver = { interrupted: [], alarm: null, save: vi.fn(() => saving) };
+    const { cluster, shared } = await grown(3, () => ({ paging: PAGING, saver }));
+    const [{ id, group, machine }] = await cluster.followers();
+    machine.apply(counters.command('add', [399, 400]), { at: {}, version: 1 } as never);
+    await cluster.checkpoint();
+    cluster.lose(id, shared);
+    const leader = await cluster.untilLeader();
+    await cluster.sim.complete(leader.group.execute(counters.command('sum', undefined)));
+    await cluster.sim.runFor(10_000);
+    expect(saver.save).toHaveBeenCalledOnce();
+    expect(group.status().trouble).toContain('diverged');
+    expect(group.status().applied.index).toBeLessThan(leader.group.status().applied.index);
+    giveUp();
+    await cluster.untilServing(id);
+    expect(await cluster.total(id)).toBe(401);
+  });
+
   it('on each of three nodes is repaired by the others', async () => {
     const cluster = await new Cluster(3, () => ({ paging: PAGING })).ready();
     await cluster.add(0, 300);

@@ -29,10 +29,10 @@ const rottenView: Fault = {
   },
 };
 
-/** The disk fails a view's next read, and up to two more. The data stays intact, so even a sole voter must recover. */
+/** The disk fails a view's next reads, of which the store repeats each once. The data stays intact, so even a sole voter must recover. */
 const failedViewRead: Fault = {
   name: 'failed read of a view',
-  draw: (random, nodes) => ({ target: drawTarget(random, nodes), times: 1 + random.below(3) }),
+  draw: (random, nodes) => ({ target: drawTarget(random, nodes), times: random.pick([1, 2, 2, 2, 4]) }),
   inject: (world, params) => {
     const member = targetOf(world, params);
     const { paged, live, sim, id } = member;
@@ -41,7 +41,7 @@ const failedViewRead: Fault = {
     else if (!world.budget.rot(id)) return null;
     paged.beforeRead = () => {
       // The further failures can hit the log, or the next start.
-      member.excused ||= params.times !== 1;
+      member.excused ||= Number(params.times) > 2;
       sim.disk.fail({ kind: 'read', times: Number(params.times) });
     };
     return () => {
