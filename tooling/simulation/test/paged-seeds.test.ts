@@ -4,7 +4,7 @@ import { timelineOf } from '../src/run/failure.ts';
 import { drawPaged, pagedSeed } from '../src/run/paged-plan.ts';
 import { runPlan } from '../src/run/run-plan.ts';
 import { Totals } from '../src/run/totals.ts';
-import { INSTALL_STEPS, PAGING_POINTS } from '../src/world/traps.ts';
+import { PAGING_POINTS } from '../src/world/traps.ts';
 
 /** These seeds are cheap, and together they reach all the `SITUATIONS`. */
 const DEFAULT_SEEDS = [11, 26, 57];
@@ -20,11 +20,7 @@ const SITUATIONS = [
   ...PAGING_POINTS.map((point) => `paged crash ${point}`),
 ];
 /** A few seeds reach these only by luck, which any change of the product's timing can end. */
-const RARE_SITUATIONS = [
-  'overlay above twice its limit',
-  'repair from peers',
-  ...INSTALL_STEPS.map((step) => `paged crash in an install, ${step}`),
-];
+const RARE_SITUATIONS = ['overlay above twice its limit', 'repair from peers', 'paged crash in an install'];
 
 describe('paged nodes violate no invariant', () => {
   const totals = new Totals();

@@ -141,9 +141,14 @@ export class PagedProcess implements PagedHooks {
 
   /** Called when a state has been installed. */
   restored(): void {
-    const isFetched = this.#world.truth.checkpoints.isInstalling(this.#member.id);
-    if (this.#isDamaged) this.#world.count(isFetched ? 'repair from peers' : 'local repair');
+    if (!this.#isDamaged) return;
     this.#isDamaged = false;
+    const isFetched = this.#world.truth.checkpoints.isInstalling(this.#member.id);
+    this.#world.count(isFetched ? 'repair from peers' : 'local repair');
+    // The replay is too short for the clients' reads to hit it often. The machine checks at which index it is queried.
+    this.#world.sim.schedule(1, 'read during a replay', () =>
+      this.#member.live?.ask('any', () => {}, { consistency: 'weak' }),
+    );
   }
 
   #observed(store: SnapshotStore): SnapshotStore {

@@ -93,7 +93,7 @@ export class Traps {
     if (trap?.step !== step || !member.sim.running) return;
     this.#ofInstalls = null;
     this.#world.losses['install cut short'] += 1;
-    if (member.paged !== null) this.#world.count(`paged crash in an install, ${step}`);
+    if (member.paged !== null) this.#world.count('paged crash in an install');
     this.#world.tell(`${node} is at a step of an install: ${step}`);
     this.#spring(node, { left: 0, ending: trap.ending, onTriggered: () => trap.onTriggered(member) });
   }
