@@ -179,6 +179,26 @@ export function restartRow(builds: readonly Build[]): Row {
   return { name: 'restart', title, ...restartOf(builds, 1_000_000) };
 }
 
+/** With default settings, the keys of {@link restartRow} do not yet cause a checkpoint, so that row times a replay of the log. */
+export function restartCheckpointRow(builds: readonly Build[]): Row {
+  const [keys, bytes, line] = [1_000_000, 100, '1,000,000 keys of 100 B'];
+  const start: Start = { smalti: { checkpoints: FOR_CATCHING_UP }, etcd: OFTEN };
+  return {
+    name: 'restart-checkpoint',
+    title: 'Restart from a checkpoint after a kill, timed from process start',
+    unit: 'ms',
+    each: 'key',
+    lines: [line],
+    contenders: contenders(builds, line, start, async (members, { share }) => {
+      await fill(members.endpoint, keys * share, bytes, { together: true });
+      await members.forgetLogs();
+      await members.rest();
+      await members.crash();
+      return timed(members, () => members.restart(), keys * share);
+    }),
+  };
+}
+
 /** This benchmark omits etcd, because three etcd members would need more than 20 GiB. */
 export function restartManyRow(builds: readonly Build[]): Row {
   const title = 'Restart after a kill, ten million keys';

@@ -1,5 +1,13 @@
 import { bullmqRow } from './bullmq.ts';
-import { joinBusyRow, joinLargeRow, joinSmallRow, logRow, restartManyRow, restartRow } from './catch-up.ts';
+import {
+  joinBusyRow,
+  joinLargeRow,
+  joinSmallRow,
+  logRow,
+  restartCheckpointRow,
+  restartManyRow,
+  restartRow,
+} from './catch-up.ts';
 import { checkpointManyRow, checkpointRow } from './checkpoint.ts';
 import { clientCostRow, clientRow } from './clients.ts';
 import { collectionsRow } from './collections.ts';
@@ -46,6 +54,7 @@ export function allRows(builds: readonly Build[]): Row[] {
     checkpointRow,
     checkpointManyRow,
     restartRow,
+    restartCheckpointRow,
     restartManyRow,
     keyspaceLoadRow,
     pagingRow,
