@@ -15,7 +15,7 @@ const PROGRAM = join(import.meta.dirname, '../systems/machine-member.ts');
 const LINES = {
   restart: 'restart until the first read',
   coldReads: 'then 10,000 scattered reads',
-  warmReads: 'the same reads again',
+  warmReads: '1,000 reads of cached items',
   writes: '10,000 scattered writes and a checkpoint',
   catchUp: 'CPU time of a catch-up on 1,000 changes',
 } as const;
@@ -40,7 +40,13 @@ async function play(start: (index: number) => Worker, share: number): Promise<Ma
   /** The log is kept back to the second-newest checkpoint, so compacting all of it takes two. */
   const compact = async (members: readonly Worker[]): Promise<number> => {
     const { applied } = await ask(leader, { type: 'report' });
-    for (let i = 0; i < 2; i++) await ask(leader, { type: 'checkpoint' });
+    for (let i = 0; i < 2; i++) {
+      const { applied: before } = await ask(leader, { type: 'report' });
+      await ask(leader, { type: 'checkpoint' });
+      // A member that is still busy with one checkpoint may skip it for the next.
+      for (const member of members)
+        await untilReported(member, 'the checkpoint is stored', ({ marker }) => marker > before);
+    }
     for (const member of members)
       await untilReported(member, 'the log is compacted', ({ pruned }) => pruned >= applied);
     return (await ask(leader, { type: 'report' })).applied;
@@ -74,13 +80,11 @@ async function play(start: (index: number) => Worker, share: number): Promise<Ma
   workers[index] = follower;
   await measure(LINES.restart, follower, items, async () => (await follower.next<MachineReport>()).ms);
   const scattered = { items, count: 10_000, round: 1 };
-  for (const line of [LINES.coldReads, LINES.warmReads])
-    await measure(
-      line,
-      follower,
-      scattered.count,
-      async () => (await ask(follower, { type: 'read', ...scattered })).ms,
-    );
+  const read = async (count: number) => (await ask(follower, { type: 'read', ...scattered, count })).ms;
+  await measure(LINES.coldReads, follower, scattered.count, () => read(scattered.count));
+  // The chunks of 10,000 scattered items do not fit into the cache, but those of 1,000 do.
+  await read(1_000);
+  await measure(LINES.warmReads, follower, 1_000, () => read(1_000));
   await measure(LINES.writes, leader, scattered.count, async () => {
     const { ms } = await ask(leader, { type: 'write', ...scattered, round: 2 });
     return ms + (await ask(leader, { type: 'checkpoint' })).ms;

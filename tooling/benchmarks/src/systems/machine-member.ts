@@ -28,6 +28,8 @@ export interface MachineReport {
   readonly leads: boolean;
   readonly peers: number;
   readonly applied: number;
+  /** The marker of the newest agreed checkpoint on this member, or 0. */
+  readonly marker: number;
   /** The index up to which the log is compacted. */
   readonly pruned: number;
 }
@@ -94,13 +96,14 @@ async function runBatch(task: MachineTask & Keys, from: number): Promise<void> {
 }
 
 function report(): void {
-  const { role, bonds, applied, checkpoints: kept } = member.group.status();
+  const { role, bonds, applied, checkpoints: stored } = member.group.status();
   const figures: MachineReport = {
     ms: performance.now() - began,
     leads: role === 'leader',
     peers: bonds.length,
     applied: applied.index,
-    pruned: kept?.pruned ?? 0,
+    marker: stored?.kept.findLast(({ agreed }) => agreed)?.anchor.index ?? 0,
+    pruned: stored?.pruned ?? 0,
   };
   process.stdout.write(`${JSON.stringify(figures)}\n`);
 }
