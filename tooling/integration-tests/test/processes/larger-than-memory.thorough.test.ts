@@ -56,20 +56,31 @@ it('a paged state of 1 GiB is written, restarted, joined, backed up, restored an
   const [first, fourth, restored] = [cluster.node('n1'), cluster.node('n4'), cluster.node('n5')];
   const peers = ['--peers', three.map(({ id, listen }) => `${id}=${listen}`).join(',')];
 
+  const expectSmall = async (name: string, mib: number) => {
+    await annotate(`${name} had at most ${Math.round(mib)} MiB`);
+    expect(mib).toBeGreaterThan(0);
+    expect(mib).toBeLessThan(512e6 / MIB);
+  };
   const start = async (nodes: readonly ClusterNode[], flags: readonly string[]) => {
     for (const node of nodes) node.launch([...config, ...token, ...flags]);
     await Promise.all(nodes.map((node) => node.ready(LONG_MS)));
   };
   const kill = async (nodes: readonly ClusterNode[]) => {
     for (const node of nodes) {
-      await annotate(`${node.id} had at most ${Math.round(peakMib(node.pid))} MiB`);
-      expect(peakMib(node.pid)).toBeLessThan(512e6 / MIB);
+      await expectSmall(node.id, peakMib(node.pid));
       await node.kill();
     }
   };
   const smalti = async (...args: string[]) => {
     const program = new Program(args, { log: at('commands.log'), env });
-    expect((await program.ended).code, program.said).toBe(0);
+    let mib = 0;
+    const hasEnded = () => {
+      // A process that is exiting has no figures any more.
+      if (program.exit === null) mib = peakMib(program.pid) || mib;
+      return program.exit;
+    };
+    expect((await until(`${args[0]} has ended`, hasEnded, LONG_MS)).code, program.said).toBe(0);
+    await expectSmall(`${args[0]}`, mib);
   };
   const operate = (node: ClusterNode, ...args: string[]) =>
     smalti(...args, '--http', node.http, '--token-file', token[1] as string);
@@ -114,14 +125,11 @@ it('a paged state of 1 GiB is written, restarted, joined, backed up, restored an
     await Promise.all(Array.from({ length: 8 }, write));
   }
   expect(await checkpoint(three)).toBeGreaterThan(1024 * MIB);
-  await annotate('written');
 
   await kill(three);
   await start(three, peers);
-  await annotate('restarted');
   await start([fourth], ['--join', first.listen]);
   await checkpoint([...three, fourth]);
-  await annotate('joined');
   await operate(fourth, 'backup', at('before.backup'));
   await kill([...three, fourth]);
 
@@ -132,7 +140,6 @@ it('a paged state of 1 GiB is written, restarted, joined, backed up, restored an
   const section = await machineSectionOf(at('after.backup'));
   expect(section).toEqual(await machineSectionOf(at('before.backup')));
   expect(section?.items).toBe(PAGES * ROWS);
-  await annotate('restored');
 
   await using client = await connect([restored]);
   for (let page = 0; page < PAGES; page++)
