@@ -4,24 +4,37 @@ import { PagedState } from './paged-state.ts';
 
 /**
  * A sorted map of bytes for a hand-written state machine with paging. It reads its checkpoint on demand, and holds only the changes since
- * then in memory. Without paging, all its items count as changes.
+ * then in memory. Without paging, all its items count as changes. It has no rollback, so a command must reject before it writes.
  *
  * @example
  * ```ts
- * import type { CheckpointView, Snapshot } from '@smalti/core';
+ * import { bytesCodec, type SnapshotStateMachine } from '@smalti/core';
  * import { PagedStore } from '@smalti/machine';
  *
- * const store = new PagedStore();
- * // Add these members to a state machine whose commands and queries use the store.
- * export const snapshots = {
- *   createSnapshot: () => store.capture(),
- *   emptySnapshot: () => PagedStore.snapshotOf(null),
- *   openSnapshot: (view: CheckpointView) => PagedStore.snapshotOf(view),
- *   installSnapshot: (snapshot: Snapshot) => store.install(snapshot),
- *   get overlayBytes() {
- *     return store.overlayBytes;
- *   },
- * };
+ * // A command adds its bytes to a set, and a query returns them if they are in it.
+ * export function byteSet(): SnapshotStateMachine<Uint8Array, Uint8Array, Uint8Array> {
+ *   const store = new PagedStore();
+ *   const none = new Uint8Array(0);
+ *   return {
+ *     descriptor: { name: 'byte-set', version: '1.0.0', contract: 'state-machine', contractVersion: 1 },
+ *     signature: 'example.com/byte-set/1',
+ *     commands: bytesCodec,
+ *     queries: bytesCodec,
+ *     results: bytesCodec,
+ *     apply(key) {
+ *       store.set(key, none);
+ *       return none;
+ *     },
+ *     query: (key) => (store.get(key) === undefined ? none : key),
+ *     createSnapshot: () => store.capture(),
+ *     emptySnapshot: () => PagedStore.snapshotOf(null),
+ *     openSnapshot: (view) => PagedStore.snapshotOf(view),
+ *     installSnapshot: (snapshot) => store.install(snapshot),
+ *     get overlayBytes() {
+ *       return store.overlayBytes;
+ *     },
+ *   };
+ * }
  * ```
  */
 export class PagedStore {
