@@ -37,7 +37,14 @@ export interface SyncTiming {
  * a bug in a strategy must never lose a write.
  */
 export interface SyncContext<Machine extends AnyStateMachine, Message> {
-  /** The state machine, for queries and snapshots. A strategy must not call `apply`. */
+  /**
+   * The state machine, for queries and snapshots. A strategy must not call `apply`.
+   *
+   * With paging, this and its snapshots are proxies. A snapshot that is itself an argument of one of their methods arrives as the original.
+   * Their methods and properties throw a retryable `OFFLINE` from a failed read until the repair. With `needsPaging` they also do so
+   * before the first install, and so in `createProvider`. The descriptor, signature, versions, codecs, `freshResults`, `needsPaging` and a
+   * snapshot's `release` are always available.
+   */
   readonly machine: Readonly<Machine>;
   readonly log: LogView;
   /** The position of the newest entry that this node holds and knows to be committed. */

@@ -9,8 +9,13 @@ const STATELESS: ReadonlySet<PropertyKey> = new Set([
   'commands',
   'queries',
   'results',
+  'freshResults',
+  'needsPaging',
   'release',
 ]);
+
+/** The object behind each proxy. A method needs it to reach an argument's private fields, or to find the argument in a `WeakMap`. */
+const originals = new WeakMap<object, object>();
 
 /**
  * Returns the state machine for code that calls it directly, such as a sync strategy. With paging, its members and those of its snapshots
@@ -22,7 +27,7 @@ export function guardedMachine(machine: AnyCheckedMachine): AnyStateMachine {
 
 function guarded<T extends object>(inner: T, check: () => void): T {
   // The proxy has a target of its own, because it could not replace the members of a frozen object.
-  return new Proxy(Object.create(inner) as T, {
+  const proxy = new Proxy(Object.create(inner) as T, {
     get: (_, key) => {
       const isChecked = !STATELESS.has(key);
       const member: unknown = Reflect.get(inner, key);
@@ -34,7 +39,11 @@ function guarded<T extends object>(inner: T, check: () => void): T {
       return (...args: unknown[]) => {
         check();
         try {
-          const result = Reflect.apply(member, inner, args);
+          const result = Reflect.apply(
+            member,
+            inner,
+            args.map((arg) => originals.get(arg as object) ?? arg),
+          );
           return key === 'createSnapshot' ? guarded(result, check) : result;
         } finally {
           check();
@@ -42,4 +51,6 @@ function guarded<T extends object>(inner: T, check: () => void): T {
       };
     },
   });
+  originals.set(proxy, inner);
+  return proxy;
 }
