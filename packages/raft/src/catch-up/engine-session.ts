@@ -1,8 +1,11 @@
 import type { Anchor, Cursor, Entry, Index, SmaltiError } from '@smalti/core';
 import type { Installer } from '../checkpoints/installer.ts';
+import { votersOf } from '../engine/quorum.ts';
 import type { SessionView } from '../engine/view.ts';
 import type { Driver } from '../group/driver.ts';
 import type { EngineSession, ExpectedCheckpoint } from './port.ts';
+
+type SessionDriver = Pick<Driver, 'syncSession' | 'durable' | 'configuration' | 'ask' | 'step'>;
 
 /**
  * Connects one sync session, identified by its epoch, to the Raft driver. This object remains safe to use after the engine has ended
@@ -10,21 +13,25 @@ import type { EngineSession, ExpectedCheckpoint } from './port.ts';
  */
 export class DrivenSession implements EngineSession {
   readonly epoch: number;
-  readonly #driver: Pick<Driver, 'syncSession' | 'durable' | 'ask'>;
+  readonly #driver: SessionDriver;
   readonly #installer: Pick<Installer, 'expect' | 'install'> | null;
   /** The last view of the sync session, which is kept after the session has ended. */
   #view: SessionView;
+  readonly #isPaged: boolean;
+  #isInstalling = false;
 
   /** @param installer installs checkpoints; null if this node keeps none. */
   constructor(
-    driver: Pick<Driver, 'syncSession' | 'durable' | 'ask'>,
+    driver: SessionDriver,
     installer: Pick<Installer, 'expect' | 'install'> | null,
     view: SessionView,
+    isPaged: boolean,
   ) {
     this.epoch = view.epoch;
     this.#driver = driver;
     this.#installer = installer;
     this.#view = view;
+    this.#isPaged = isPaged;
   }
 
   get view(): SessionView {
@@ -45,13 +52,33 @@ export class DrivenSession implements EngineSession {
     return this.#driver.ask({ type: 'session-commit', epoch: this.epoch, at });
   }
 
+  /** A paged sole voter fetches from its learners between two of its own terms, and the next election would end the session. */
+  progressed(): void {
+    if (!this.#isPaged || votersOf(this.#driver.configuration).length !== 1) return;
+    this.#driver.step({ type: 'session-progress', epoch: this.epoch, isInstalling: this.#isInstalling });
+  }
+
   expect(anchor: Anchor): ExpectedCheckpoint | null {
     return this.#installer?.expect(anchor) ?? null;
   }
 
   install(anchor: Anchor, done: (error: SmaltiError | null) => void, progressed: () => void): string | null {
     if (this.#installer === null) return 'this node keeps no checkpoints';
-    return this.#installer.install(this.epoch, anchor, done, progressed);
+    let hasEnded = false;
+    const ended = (error: SmaltiError | null): void => {
+      hasEnded = true;
+      this.#setInstalling(false);
+      done(error);
+    };
+    const refusal = this.#installer.install(this.epoch, anchor, ended, progressed);
+    // An install shows no progress while a state machine rebuilds its database, or while the store checks its chunks.
+    if (refusal === null && !hasEnded) this.#setInstalling(true);
+    return refusal;
+  }
+
+  #setInstalling(isInstalling: boolean): void {
+    this.#isInstalling = isInstalling;
+    this.progressed();
   }
 
   finish(at: Cursor): string | null {

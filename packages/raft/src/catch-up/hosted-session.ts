@@ -168,6 +168,7 @@ export class HostedSession {
     this.#credit.renew();
     this.#fallback.renew();
     this.#surroundings.progressed();
+    this.#engineSession.progressed();
   }
 
   /**
@@ -186,6 +187,7 @@ export class HostedSession {
         const { anchor } = this.#engineSession.view;
         if (anchor?.root === root) next = anchor;
       },
+      read: () => this.#engineSession.progressed(),
       putting: (parts) => {
         if (next !== null) this.#expected = this.#engineSession.expect(next);
         next = null;
@@ -307,6 +309,7 @@ export class HostedSession {
     this.#mostBytes = report.bytesDone;
     this.#stall.renew();
     this.#fallback.renew();
+    this.#engineSession.progressed();
   }
 
   #threw(method: string, error: unknown): void {

@@ -28,10 +28,12 @@ export function servedSnapshots(
   return instance.shown(view, 'snapshots');
 }
 
-/** Notifications about the chunks that a session stores. */
+/** Notifications about the chunks that a session reads and stores. */
 export interface PutHooks {
   /** Called when the session takes a lease on a checkpoint's root hash. The session may now fetch that checkpoint's chunks. */
   kept(root: PartName): void;
+  /** Called when the session has read a chunk from this node's store. */
+  read(): void;
   /** Called with chunks that are being written. */
   putting(parts: ReadonlyMap<PartName, Uint8Array>): void;
   /** Called when chunks are durable. @param isFresh true if any of them was new to the store. */
@@ -45,7 +47,7 @@ export function writableSnapshots(
   port: ViewPort,
   hooks: PutHooks,
 ): SnapshotWriter {
-  const view = viewOf(store, instance, port, () => false);
+  const view = viewOf(store, instance, port, () => false, hooks.read);
   const lease: SnapshotWriter['lease'] = (root, untilMs) => {
     const taken = view.lease(root, untilMs);
     if (taken.root !== null) hooks.kept(taken.root);
@@ -65,6 +67,7 @@ function viewOf(
   instance: StrategyInstance,
   port: ViewPort,
   isHidden: () => boolean,
+  afterRead?: () => void,
 ): SnapshotView {
   const { strategy } = instance;
   const { clock } = port.platform;
@@ -94,6 +97,7 @@ function viewOf(
         instance.post(() => {
           reads -= 1;
           instance.call('the callback of get', () => done(error, bytes));
+          afterRead?.();
         });
       };
       if (isHidden()) onRead(null, null);

@@ -216,7 +216,8 @@ export class Quarantine {
     // Try again to hand over leadership, in case no successor was ready before.
     this.#deps.context.consensus.transfer(null);
     if (!isSaved) return REPAIR_MS;
-    // A leader cannot fetch, and a sole voter has no successor. It is elected again, and then brings its learners up to date.
+    // A leader cannot fetch, and a sole voter has no successor. Once the repair makes no progress it is elected again, and
+    // then brings its learners up to date.
     if (this.#leadsOnlyLearners())
       this.#deps.driver.step({ type: 'step-down', reason: 'it must fetch a checkpoint', lasting: true });
     const refusal = this.#deps.driver.repair(anchor) ?? '';

@@ -39,6 +39,8 @@ export interface Session {
    * the log.
    */
   lacks: boolean;
+  /** A sole voter does not campaign before this time, because its election would end a repair that makes progress. */
+  busyUntil?: number;
 }
 
 /** A reference point: group time was `time` when the monotonic clock read `at`. */

@@ -58,6 +58,14 @@ export function suspend(core: Core, reason: string | null): void {
   if (reason !== null && core.role !== 'follower') stepDown(core, reason);
 }
 
+/** Keeps this node from campaigning during its session's install, or else for as long as after a step-down. */
+export function postponeCampaign(core: Core, epoch: number, isInstalling: boolean): void {
+  if (core.session?.epoch !== epoch) return;
+  core.session.busyUntil = isInstalling
+    ? Number.POSITIVE_INFINITY
+    : core.now + stepDownBackoffMs(core.options);
+}
+
 /** Steps down for lack of a quorum. No warning is logged if the missing voters were stopped cleanly, as when the whole group stops. */
 export function loseQuorum(core: Core): void {
   const hasDeparted = (key: MemberKey): boolean => core.peers.get(key)?.departed === true;
@@ -83,7 +91,7 @@ export function handOver(core: Core, why: string): void {
 export function campaign(core: Core): void {
   resetElectionTimer(core);
   const mayLead = isSelfVoter(core) || standsIn(core);
-  if (core.suspended) return;
+  if (core.suspended || core.now < (core.session?.busyUntil ?? core.now)) return;
   if (!mayLead || core.disk.full || diskIsStalled(core)) {
     if (core.role !== 'follower') becomeFollower(core, core.term, null);
     core.leader = null;

@@ -14,7 +14,7 @@ import { advanceCommit, followCommit } from './commit.ts';
 import { type Core, diskIsStalled, type EngineOptions, newCore, note, type Recovered } from './core.ts';
 import type { Fresh } from './core-parts.ts';
 import { distrust } from './distrust.ts';
-import { campaign, countOwnVote, handOver, loseQuorum, suspend } from './election.ts';
+import { campaign, countOwnVote, handOver, loseQuorum, postponeCampaign, suspend } from './election.ts';
 import { acknowledge } from './follower.ts';
 import { clockJumped, groupTime, isAgreed, knowsTime } from './group-time.ts';
 import { receive } from './inbox.ts';
@@ -262,6 +262,9 @@ export class Engine {
         return;
       case 'session-finish':
         this.#answer(finishSession(core, input.epoch, input.at));
+        return;
+      case 'session-progress':
+        postponeCampaign(core, input.epoch, input.isInstalling);
         return;
       case 'session-install': {
         const { epoch, anchor, configuration, stamp } = input;

@@ -31,7 +31,9 @@ export function syncPortOf(group: GroupComponents, replica: ReplicaComponents): 
     maxMessageBytes: transport.maxMessageBytes - ENVELOPE_BYTES,
     engineSession: (epoch) => {
       const { syncSession } = driver;
-      return syncSession?.epoch === epoch ? new DrivenSession(driver, installer, syncSession) : null;
+      return syncSession?.epoch === epoch
+        ? new DrivenSession(driver, installer, syncSession, machine.views !== null)
+        : null;
     },
     committed: () => nodeState.position('committed'),
     leader: () => nodeState.leader ?? nodeState.lastLeader,

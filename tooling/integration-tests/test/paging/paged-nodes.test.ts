@@ -121,6 +121,24 @@ async function grown(
   return { cluster, shared: shared[2], newest: newest.at(-1) };
 }
 
+const LEARNER = { peers: undefined as never, join: ['n1'], preference: 'observer' } as const;
+
+/** Like {@link grown}, with the voter n1 and the learner n2. */
+async function withLearner() {
+  const all = await grown(1);
+  await all.cluster.boot('n2', LEARNER);
+  await all.cluster.untilServing('n2');
+  return all;
+}
+
+/** Delays each call of a method of a node's checkpoint store. */
+function slowDown(cluster: Cluster, id: string, method: 'get' | 'commit', ms: number): void {
+  const store = cluster.store(id);
+  const call = store[method].bind(store);
+  store[method] = (what: unknown, done: unknown) =>
+    void cluster.sim.node(id).ports.clock.setTimer(ms, () => call(what as never, done as never));
+}
+
 describe('paged nodes', () => {
   it('agree with an unpaged one, and can switch at a restart', async () => {
     let unpaged = 'n1';
@@ -245,17 +263,51 @@ describe('a lost chunk', () => {
   });
 
   it('of a sole voter is fetched from a learner that returns later', async () => {
-    const { cluster, shared } = await grown(1);
-    const flags = { peers: undefined as never, join: ['n1'], preference: 'observer' } as const;
-    const { group } = await cluster.boot('n2', flags);
-    await cluster.sim.complete(group.when.online({ timeoutMs: 60_000 }), 70_000);
+    const { cluster, shared } = await withLearner();
     cluster.kill('n2');
     cluster.lose('n1', shared);
     await expect(cluster.total('n1')).rejects.toMatchObject({ code: 'OFFLINE' });
     await cluster.sim.runFor(30_000);
-    await cluster.boot('n2', flags);
+    await cluster.boot('n2', LEARNER);
     await cluster.untilServing('n1');
     expect(await cluster.total('n1')).toBe(401);
+  });
+
+  it.each([
+    ['the walk over its chunks', 'get', 2_500],
+    ['the install', 'commit', 20_000],
+  ] as const)(
+    'of a sole voter is repaired although %s outlasts an election timeout',
+    async (_, method, ms) => {
+      const { cluster, shared } = await withLearner();
+      const { group } = cluster.member('n1');
+      cluster.lose('n1', shared);
+      await expect(cluster.total('n1')).rejects.toMatchObject({ code: 'OFFLINE' });
+      await cluster.until('the repair begins', () => cluster.sync('n1').session !== null);
+      const [began, { term }] = [cluster.sim.now, group.status()];
+      slowDown(cluster, 'n1', method, ms);
+      await cluster.sim.runUntil(() => group.status().checkpoints?.diverged === null, 120_000);
+      expect(cluster.sim.now - began).toBeGreaterThan(10_000);
+      expect(group.status()).toMatchObject({ term, checkpoints: { diverged: null } });
+      await cluster.untilServing('n1');
+      expect(await cluster.total('n1')).toBe(401);
+    },
+  );
+
+  it('of a sole voter does not keep it from leading once its learner is gone', async () => {
+    const { cluster, shared } = await withLearner();
+    cluster.lose('n1', shared);
+    slowDown(cluster, 'n2', 'get', 1_000);
+    await expect(cluster.total('n1')).rejects.toMatchObject({ code: 'OFFLINE' });
+    await cluster.until('the repair advances', () =>
+      Boolean(cluster.sync('n1').session?.progress?.bytesDone),
+    );
+    cluster.kill('n2');
+    await cluster.sim.runFor(15_000);
+    expect(cluster.member('n1').group.status()).toMatchObject({
+      role: 'leader',
+      trouble: expect.stringContaining('damaged'),
+    });
   });
 
   it('of an installed checkpoint is fetched, although an older checkpoint from before the gap in the log is whole', async () => {

@@ -112,6 +112,8 @@ export class FakeEngineSession implements EngineSession {
     return { epoch, position, ceiling, end, termAt, ...rest };
   }
 
+  progressed(): void {}
+
   isDurable(index: Index): boolean {
     return !this.over && index <= this.durable.index;
   }
