@@ -17,7 +17,7 @@ const MIN_ESTIMATED_LEAD_MS = 60_000;
 export interface CalendarDeps {
   readonly group: Pick<AnyGroup, 'status'>;
   readonly log: CommittedLog;
-  readonly machine: Pick<AnyStateMachine, 'calendarLead'>;
+  readonly machine: Pick<AnyStateMachine, 'calendarLead'> & { checkReads?(): void };
   readonly clock: Pick<Clock, 'wallNow'>;
 }
 
@@ -74,6 +74,8 @@ class LoggedCalendar implements ArchiveCalendar {
   #applied(): { readonly index: number; readonly leadMs: number } {
     const status = this.#deps.group.status();
     const leadMs = /* mark: applied-lead */ this.#deps.machine.calendarLead?.(status.machineVersion.inForce);
+    // A damaged paged state has no lead, and 0 would give wrong dates.
+    this.#deps.machine.checkReads?.();
     return { index: status.applied.index, leadMs: leadMs ?? 0 };
   }
 }

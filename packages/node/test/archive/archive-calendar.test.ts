@@ -36,13 +36,13 @@ describe('the dates of a state machine with calendar time', () => {
   });
 
   /** Returns the calendar of a node that has lost its quorum, and has never seen the entries up to `base`. */
-  function calendarOf(base: number, applied: number) {
+  function calendarOf(base: number, applied: number, checkReads = () => {}) {
     const read = async (first: number) => (first <= base ? [] : entries.slice(first - 1, first + 1));
     const status = { applied: { index: applied }, machineVersion: { inForce: 5 }, clock: { aheadMs: null } };
     return archiveCalendar({
       group: { status: () => status } as unknown as CalendarDeps['group'],
       log: { base, commit: entries.length, read } as unknown as CommittedLog,
-      machine: { calendarLead: () => LEADS[applied] as number },
+      machine: { calendarLead: () => LEADS[applied] as number, checkReads },
       clock: { wallNow: () => 0 },
     });
   }
@@ -59,6 +59,13 @@ describe('the dates of a state machine with calendar time', () => {
 
   it('are refused for a compacted entry', async () => {
     await expect(calendarOf(5, 11).leadAt({ index: 3, time: 100 })).rejects.toThrow(/compacted at index 4/);
+  });
+
+  it('are refused while a paged state cannot be read', async () => {
+    const calendar = calendarOf(2, 11, () => {
+      throw new Error('this node cannot read its state');
+    });
+    await expect(calendar.date(entries.slice(2), 3)).rejects.toThrow('cannot read');
   });
 
   it('begin a segment at each tick that sets the lead', async () => {
