@@ -43,6 +43,8 @@ export interface Bugs {
   readonly installsOver?: boolean;
   /** Keeps views of a cursor's bytes without copying them. */
   readonly keepsCursorBytes?: boolean;
+  /** Reads a cursor's bytes from the start of their buffer. */
+  readonly ignoresByteOffset?: boolean;
   /** The count of puts is not in the snapshot. */
   readonly forgetsCount?: boolean;
 }
@@ -164,11 +166,15 @@ export class ShelfMachine implements SnapshotStateMachine<ShelfCommand, string, 
 
   emptySnapshot(_version?: number): Snapshot {
     const snapshot: Snapshot = new ShelfSnapshot([]);
-    if (!this.#bugs.keepsCursorBytes) return snapshot;
+    const { keepsCursorBytes, ignoresByteOffset } = this.#bugs;
+    if (!keepsCursorBytes && !ignoresByteOffset) return snapshot;
     snapshot.appendFrom = (item) => {
       while (item.next()) {
         const key = item.keyBytes.slice(item.keyFrom, item.keyTo);
-        snapshot.append([{ key, value: item.valueBytes.subarray(item.valueFrom, item.valueTo) }]);
+        const value = ignoresByteOffset
+          ? new Uint8Array(item.valueBytes.buffer).slice(item.valueFrom, item.valueTo)
+          : item.valueBytes.subarray(item.valueFrom, item.valueTo);
+        snapshot.append([{ key, value }]);
       }
     };
     return snapshot;

@@ -101,6 +101,7 @@ describe('the state machine suite', () => {
     ['has snapshots that change', { snapshotsMove: true }, 'snapshot-held'],
     ['installs over its existing state', { installsOver: true }, 'snapshot-install'],
     ['keeps the bytes of a cursor', { keepsCursorBytes: true }, 'snapshot-install'],
+    ['ignores the byteOffset of a cursor', { ignoresByteOffset: true }, 'snapshot-install'],
     ['forgets a part of its state', { forgetsCount: true }, 'snapshot-install'],
   ])('detects a machine that %s', async (_, bugs, id) => {
     expect(await failure(bugs, id)).toMatch(new RegExp(`^ComplianceError: state-machine/${id}, seed \\d: `));

@@ -47,14 +47,14 @@ export class Checkpoints {
     return this.#opened.filter(isOpen).length;
   }
 
-  /** Stores the items. Those in the spans of a view are not read. */
-  cut(source: ItemSource): StoredCheckpoint {
+  /** Stores the items. Those in the spans of a view are not read. A private checkpoint gets no manifest. */
+  cut(source: ItemSource, isPrivate = false): StoredCheckpoint {
     const sections = new Map([[StateSection.machine, source]]);
     const cutter = new CheckpointCutter({ header: HEADER, sections, hasher: simHasher });
     while (cutter.result === null)
       for (const { name, bytes } of cutter.step(4096)) this.#parts.set(name, bytes);
     const { name: root, bytes } = cutter.result;
-    this.#manifests.push({ anchor: HEADER.anchor, root, format: 1, bytes, agreed: true });
+    if (!isPrivate) this.#manifests.push({ anchor: HEADER.anchor, root, format: 1, bytes, agreed: true });
     return cutter.result;
   }
 

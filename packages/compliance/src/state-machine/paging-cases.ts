@@ -137,7 +137,7 @@ export const pagingCases: readonly MachineCase[] = [
       trial.run();
       const snapshot = trial.replica.capture();
       trial.run();
-      trial.replica.store(snapshot);
+      trial.replica.store(snapshot, round % 2 === 1);
       trial.compare('stored');
     }
   }),
@@ -168,7 +168,7 @@ export const pagingCases: readonly MachineCase[] = [
     for (let round = 0; round < 8; round++) {
       trial.run();
       most = Math.max(most, overlayBytes());
-      replica.store();
+      replica.store(replica.capture(), round % 2 === 1);
       same(overlayBytes(), 0, 'overlayBytes after all changes were stored');
     }
     check(most > 0, 'overlayBytes stays 0, so no checkpoint would ever be written to free its changes');
@@ -199,7 +199,7 @@ export const pagingCases: readonly MachineCase[] = [
       trial.run();
       const [stored, snapshot] = [trial.point(), replica.capture()];
       trial.run();
-      replica.store(snapshot);
+      replica.store(snapshot, round >= 2);
       trial.install(round % 2 === 0 ? stored : earlier);
     }
   }),

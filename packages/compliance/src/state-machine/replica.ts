@@ -139,10 +139,10 @@ export class Replica<C, Q, R> {
   }
 
   /** Writes a checkpoint of a snapshot, passes its view to `stored`, and releases the snapshot. */
-  store(snapshot = this.capture()): StoredCheckpoint {
+  store(snapshot = this.capture(), isPrivate = false): StoredCheckpoint {
     CheckedMachine.of(this.machine).finishBatch();
-    const checkpoint = this.checkpoints.cut(snapshot);
-    snapshot.stored?.(this.checkpoints.open(checkpoint));
+    const checkpoint = this.checkpoints.cut(snapshot, isPrivate);
+    snapshot.stored?.(this.checkpoints.open(checkpoint), isPrivate);
     snapshot.release();
     return checkpoint;
   }
@@ -248,9 +248,10 @@ export function compareKeys(a: Uint8Array, b: Uint8Array): number {
   return at === -1 ? a.length - b.length : (a[at] ?? 0) - (b[at] ?? -1);
 }
 
-/** Passes the items to `appendFrom` in one buffer, as a chunk holds them, and then overwrites that buffer. */
+/** Passes the items to `appendFrom` in one view of a larger buffer, as a chunk holds them, and then overwrites that view. */
 function appendInPlace(snapshot: Snapshot, items: readonly SnapshotItem[]): void {
-  const bytes = Uint8Array.from(items.flatMap(({ key, value }) => [0xee, ...key, 0xee, ...value]));
+  const content = items.flatMap(({ key, value }) => [0xee, ...key, 0xee, ...value]);
+  const bytes = Uint8Array.from([0xee, 0xee, 0xee, ...content, 0xee]).subarray(3, -1);
   const left = [...items];
   const cursor = {
     ...{ keyBytes: bytes, keyFrom: 0, keyTo: 0, valueBytes: bytes, valueFrom: 0, valueTo: 0 },

@@ -4,7 +4,8 @@ import type { SnapshotItem } from './state-machine.ts';
 
 /**
  * Reads sorted snapshot items in place, without an object for each. The fields describe the current item: its key is in `keyBytes` from
- * `keyFrom` up to, but excluding, `keyTo`, and its value likewise.
+ * `keyFrom` up to, but excluding, `keyTo`, and its value likewise. The arrays are views of larger buffers, so code that uses their
+ * `buffer` must add their `byteOffset`.
  */
 export interface ItemCursor {
   readonly keyBytes: Uint8Array;

@@ -93,6 +93,9 @@ const staysBroken = withMembers((machine) => {
 });
 
 const noStored = withSnapshots(() => ({ stored: (view) => view.release() }));
+const ignoresPrivate = withSnapshots(({ stored }) => ({
+  stored: (view, isPrivate) => (isPrivate ? view.release() : stored(view)),
+}));
 const promisesInStored = withSnapshots(({ stored }) => ({ stored: (view) => Promise.resolve(stored(view)) }));
 
 describe('the state machine suite', () => {
@@ -103,6 +106,7 @@ describe('the state machine suite', () => {
     ['releases a view that a snapshot reads', 'paging-held', releasesEarly, 'was released'],
     ['has snapshots that read the live rows', 'paging-held', withBug('reads live rows'), 'snapshot 1'],
     ['frees nothing in stored', 'paging-overlay', noStored, 'after all changes were stored'],
+    ['frees nothing for a private checkpoint', 'paging-overlay', ignoresPrivate, 'were stored'],
     ['counts no changes', 'paging-overlay', withMembers(() => ({ overlayBytes: 0 })), 'stays 0'],
     ['leaks its views', 'paging-release', withSnapshots(() => ({ release() {} })), 'can never be deleted'],
     ['keeps the rows written since its root', 'paging-changes', withBug('keeps written rows'), 'an install'],
