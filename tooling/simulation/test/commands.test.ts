@@ -20,6 +20,7 @@ describe('sim', () => {
     [['--trace'], '--trace needs --seed or --plan'],
     [['--seed', '1', '--seeds', '2'], 'exclude each other'],
     [['--keep'], '--keep needs --coverage'],
+    [['--paged', '--coverage', '--keep'], '--keep excludes paged seeds'],
     [['--sedes', '3'], 'sedes'],
   ])('refuses %j', async (args, why) => {
     const { code, text } = await run(...args);

@@ -1,5 +1,6 @@
 import { seeds, THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
+import type { Truth } from '../src/observe/truth.ts';
 import { timelineOf } from '../src/run/failure.ts';
 import { drawPaged, pagedSeed } from '../src/run/paged-plan.ts';
 import { runPlan } from '../src/run/run-plan.ts';
@@ -7,7 +8,7 @@ import { Totals } from '../src/run/totals.ts';
 import { PAGING_POINTS } from '../src/world/traps.ts';
 
 /** These seeds are cheap, and together they reach all the `SITUATIONS`. */
-const DEFAULT_SEEDS = [11, 26, 57];
+const DEFAULT_SEEDS = [21, 26, 66];
 
 const SITUATIONS = [
   'paging switched',
@@ -37,4 +38,16 @@ describe('paged nodes violate no invariant', () => {
     const wanted = THOROUGH ? [...SITUATIONS, ...RARE_SITUATIONS] : SITUATIONS;
     expect(wanted.filter((name) => !totals.faults[name])).toEqual([]);
   });
+});
+
+it('a failed read of a view switches off no check of the node', async () => {
+  const truths: Truth[] = [];
+  const outcome = await runPlan(drawPaged(pagedSeed(40)), [
+    (truth) => {
+      truths.push(truth);
+      return { name: 'keeps the truth' };
+    },
+  ]);
+  expect([outcome.violation, [...(truths[0] as Truth).checkpoints.rotten]]).toEqual([null, []]);
+  expect(outcome.counts.faults['paged state damaged']).toBeGreaterThan(0);
 });

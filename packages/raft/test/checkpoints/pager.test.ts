@@ -20,3 +20,21 @@ it('never calls stored on a snapshot that is older than a stored one of the same
   store(10);
   expect(told).toEqual([20, 20, 30, 10]);
 });
+
+it('forgets a failed private checkpoint when the state is replaced', () => {
+  const deps = {
+    context: { platform: { clock: { now: () => 0 } }, consensus: {}, note() {}, wake() {} },
+    paging: { views: { damage: null }, overlayBytes: 100 },
+    machine: { overlayBytes: 300 },
+    applier: {},
+  };
+  const pager = new Pager(deps as unknown as PagerDeps, () => ({
+    isIdle: true,
+    waitsForSpace: false,
+    take() {},
+  }));
+  pager.failed('a chunk is damaged');
+  expect(pager.mayApply()).toBe(true);
+  pager.reset();
+  expect(pager.mayApply()).toBe(false);
+});

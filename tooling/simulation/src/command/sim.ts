@@ -28,7 +28,7 @@ Without flags other than --seeds, --first and --hours, the simulation of the who
   --trace        with --seed or --plan: print the events of the run
   --no-shrink    do not shrink a failing plan
   --coverage     list the branches of the product that no seed has covered
-  --keep         with --coverage: save this coverage as the baseline
+  --keep         with --coverage: save this coverage as the baseline, which only unpaged seeds have
 
 Exits with 0 if no invariant was violated, with 1 after a violation or a drop in coverage, and with 2 if a flag is invalid.
 `;
@@ -65,6 +65,8 @@ export function parseFlags(args: readonly string[]) {
   if (values.trace && seed === undefined && plan === undefined)
     throw new RangeError('--trace needs --seed or --plan: it prints one run');
   if (values.keep && !values.coverage) throw new RangeError('--keep needs --coverage');
+  if (values.keep && (values.paged || isPagedSeed(seed ?? '')))
+    throw new RangeError('--keep excludes paged seeds: the baseline is that of the unpaged ones');
   if (plan !== undefined && (seed ?? values.hours ?? values.seeds) !== undefined)
     throw new RangeError('--seed, --plan, --hours and --seeds exclude each other');
   return { ...values, seeds: seedsOf(values, ENOUGH_SEEDS), jobs: whole('--jobs', values.jobs ?? 1) };
@@ -89,7 +91,8 @@ async function run(flags: Flags, print: Print, coverage: Coverage | null): Promi
   const { user, system } = process.cpuUsage(began);
   for (const line of totals.lines((user + system) / 1000)) print(line);
   const { first = 1, coverage: lists = false, keep: keeps = false } = flags;
-  if (coverage?.tell(print, { first: Number(first), lists, keeps })) return 1;
+  const isPaged = flags.paged === true || isPagedSeed(flags.seed ?? '');
+  if (coverage?.tell(print, { first: Number(first), lists, keeps, isPaged })) return 1;
   if (!flags.paged && totals.seeds >= ENOUGH_SEEDS && totals.missing.length > 0) {
     print(`never happened: ${totals.missing.join(', ')}`);
     return 1;

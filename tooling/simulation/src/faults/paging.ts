@@ -34,16 +34,10 @@ const failedViewRead: Fault = {
   name: 'failed read of a view',
   draw: (random, nodes) => ({ target: drawTarget(random, nodes), times: random.pick([1, 2, 2, 2, 4]) }),
   inject: (world, params) => {
-    const member = targetOf(world, params);
-    const { paged, live, sim, id } = member;
+    const { paged, live, id } = targetOf(world, params);
     if (live === null || paged === null) return null;
-    if (world.settings.nodes === 1) world.truth.checkpoints.rotten.add(id);
-    else if (!world.budget.rot(id)) return null;
-    paged.beforeRead = () => {
-      // The further failures can hit the log, or the next start.
-      member.excused ||= Number(params.times) > 2;
-      sim.disk.fail({ kind: 'read', times: Number(params.times) });
-    };
+    if (world.settings.nodes > 1 && !world.budget.loseChunks(id)) return null;
+    paged.failReads(Number(params.times));
     return () => {
       paged.beforeRead = null;
     };

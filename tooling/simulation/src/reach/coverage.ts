@@ -14,6 +14,22 @@ const KEPT = join(FOLDER, 'kept.json');
 /** The maximum characters printed per branch. */
 const TEXT = 160;
 
+/** Only paged seeds enter these sources, so they do not count for the others. */
+const PAGED_ONLY =
+  /^packages\/raft\/src\/(checkpoints\/(pager|local-repair|chunk-check)|machine\/guarded-machine)\.ts$/;
+
+/** What the report needs to know of a run. */
+interface ReportOptions {
+  /** The first seed of the run. */
+  readonly first: number;
+  /** Whether to list the missed branches. */
+  readonly lists: boolean;
+  /** Whether to save this coverage as the new baseline. */
+  readonly keeps: boolean;
+  /** Whether the seeds were paged ones, which have no baseline. */
+  readonly isPaged: boolean;
+}
+
 /** Measures which branches of the product a run of `sim` covers. */
 export class Coverage {
   readonly #reach: Reach;
@@ -33,17 +49,13 @@ export class Coverage {
   /**
    * Prints the coverage report.
    *
-   * @param first the first seed of the run.
-   * @param lists whether to list the missed branches.
-   * @param keeps whether to save this coverage as the new baseline.
    * @returns whether coverage fell below the baseline. Always false if the run had fewer seeds than the baseline.
    */
-  tell(
-    print: (line: string) => void,
-    { first, lists, keeps }: { readonly first: number; readonly lists: boolean; readonly keeps: boolean },
-  ): boolean {
-    const { shares, missed, outdated } = reportOf(this.#reach, reasonsOf(readFileSync(REASONS, 'utf8')));
-    const kept = JSON.parse(readFileSync(KEPT, 'utf8')) as Kept;
+  tell(print: (line: string) => void, { first, lists, keeps, isPaged }: ReportOptions): boolean {
+    const sources = this.#reach.sources.filter(({ path }) => isPaged || !PAGED_ONLY.test(path));
+    const reasons = reasonsOf(readFileSync(REASONS, 'utf8'));
+    const { shares, missed, outdated } = reportOf(this.#reach, reasons, sources);
+    const kept: Kept = isPaged ? { seeds: 0, shares: {} } : JSON.parse(readFileSync(KEPT, 'utf8'));
     if (lists) {
       for (const line of missedLines(missed)) print(line);
       for (const { branch, why } of outdated) print(`outdated: ${branch} (${why})`);
@@ -51,7 +63,9 @@ export class Coverage {
     const { seeds, newcomers, newestSeed } = this.#reach;
     print(`\n${newcomers} of ${seeds} seeds covered a new branch; the last of them was ${newestSeed}`);
     const rows = [...shares, ['all', totalOf(shares.values())] as const];
-    print(row('', ['branches', 'unreachable', 'entered', 'or reason', `${kept.seeds} seeds had`]));
+    print(
+      row('', ['branches', 'unreachable', 'entered', 'or reason', isPaged ? '' : `${kept.seeds} seeds had`]),
+    );
     for (const [folder, share] of rows) print(rowOf(folder, share, kept.shares[folder]));
     if (keeps) {
       const now: Kept = {

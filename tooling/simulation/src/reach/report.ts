@@ -30,11 +30,11 @@ export interface Report {
   readonly outdated: readonly Reason[];
 }
 
-export function reportOf(reach: Reach, reasons: readonly Reason[]): Report {
+export function reportOf(reach: Reach, reasons: readonly Reason[], sources = reach.sources): Report {
   const shares = new Map<string, Share>();
   const missed: Missed[] = [];
   const used = new Set<Reason>();
-  for (const source of reach.sources) {
+  for (const source of sources) {
     const entered = reach.of(source);
     /** For each branch, the reasons that apply to it or to an enclosing branch. */
     const excuses: (readonly Reason[])[] = [];

@@ -259,10 +259,14 @@ class Run {
         this.#world.truth.violate('no machine fails', `${member.id}: ${status.trouble}`);
       this.#world.truth.stands(member.id, status, this.#world.soundness, member.readiness?.ready ?? null);
       const { checkpoints, id } = member;
-      if (checkpoints !== null) this.#world.truth.looked(id, (part) => checkpoints.has(part));
+      const forgotten = member.paged?.forgotten;
+      if (checkpoints !== null)
+        this.#world.truth.looked(id, (part) => checkpoints.has(part) || forgotten?.has(part) === true);
+      // A single failed read must not need a restart.
+      const needsRestart = forgotten?.size && status.trouble?.includes('in case the read error has passed');
       // These steps come last, because they may restart the node.
       if (status.trouble?.includes('not counted')) this.#world.rejoinIfRemoved(member);
-      else if (status.trouble?.includes('in case the read error has passed')) this.#world.restart(member);
+      else if (needsRestart) this.#world.restart(member);
     }
     sim.schedule(POLL_INTERVAL_MS, 'look', () => this.#look());
   }
@@ -353,6 +357,7 @@ class Run {
     for (const { id, live, checkpoints, paged } of this.#expected) {
       if (live === null) continue;
       const read: SettledNode['read'] = (part, done) => {
+        if (paged?.forgotten.has(part)) return;
         open += 1;
         checkpoints?.get(part, (_, bytes) => {
           open -= 1;

@@ -58,10 +58,16 @@ export class Budget {
    * have intact ones.
    */
   rot(node: string): boolean {
+    if (!this.loseChunks(node)) return false;
+    this.#truth.checkpoints.rotten.add(node);
+    return true;
+  }
+
+  /** Like {@link rot}, but switches off no check, because the data stays intact. */
+  loseChunks(node: string): boolean {
     const { key } = this.#truth.mirror(node);
     if (key === null || !this.#fits(key, [], this.#rotten)) return false;
     this.#rotten.add(key);
-    this.#truth.checkpoints.rotten.add(node);
     return true;
   }
 

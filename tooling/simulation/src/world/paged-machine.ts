@@ -120,7 +120,7 @@ export interface PagedHooks {
   /** Called before the first command of an atomic batch. */
   applying(overlayBytes: number): void;
   opened(view: CheckpointView): void;
-  stored(view: CheckpointView): void;
+  stored(view: CheckpointView, isPrivate: boolean): void;
   /** Called when the runtime breaks its contract with the machine. */
   misused(what: string): void;
 }
@@ -218,9 +218,9 @@ export class PagedKv implements SnapshotStateMachine<KvCommand, string, KvResult
     this.#checkUse('createSnapshot');
     const snapshot = this.#inner.createSnapshot(version);
     if (!this.#isPaged) return snapshot;
-    return new ObservedCapture(snapshot, !this.#hooks.hasFullPasses, (view) => {
+    return new ObservedCapture(snapshot, !this.#hooks.hasFullPasses, (view, isPrivate) => {
       if (this.#opened !== null) this.#hooks.misused('stored is called between openSnapshot and its install');
-      this.#hooks.stored(view);
+      this.#hooks.stored(view, isPrivate);
     });
   }
 
@@ -282,9 +282,9 @@ export class PagedKv implements SnapshotStateMachine<KvCommand, string, KvResult
 class ObservedCapture implements Snapshot {
   readonly isPaged: boolean;
   readonly #inner: Required<Snapshot>;
-  readonly #onStored: (view: CheckpointView) => void;
+  readonly #onStored: PagedHooks['stored'];
 
-  constructor(inner: Snapshot, isPaged: boolean, onStored: (view: CheckpointView) => void) {
+  constructor(inner: Snapshot, isPaged: boolean, onStored: PagedHooks['stored']) {
     this.#inner = inner as Required<Snapshot>;
     this.isPaged = isPaged;
     this.#onStored = onStored;
@@ -306,9 +306,9 @@ class ObservedCapture implements Snapshot {
     throw new TypeError('a capture cannot be loaded');
   }
 
-  stored(view: CheckpointView): void {
-    this.#inner.stored(view);
-    this.#onStored(view);
+  stored(view: CheckpointView, isPrivate = false): void {
+    this.#inner.stored(view, isPrivate);
+    this.#onStored(view, isPrivate);
   }
 
   release(): void {

@@ -4,6 +4,7 @@ import { SimRandom } from '@smalti/simulator';
 import type { Member } from './member.ts';
 import type { PagedHooks } from './paged-machine.ts';
 import type { PagingSettings } from './settings.ts';
+import type { PagingPoint } from './traps.ts';
 import type { World } from './world.ts';
 
 /** A node applies nothing above this multiple of its overlay's limit, or above the second if it cannot write a checkpoint. */
@@ -12,6 +13,8 @@ const STUCK_PAUSE_FACTOR = 4;
 /** The share of processes whose machine needs full passes, and the share of views that a machine declines. */
 const FULL_PASS_SHARE = 1 / 3;
 const DECLINED_SHARE = 1 / 8;
+/** The store forgets a chunk after this many failed reads in a row. */
+const READ_ATTEMPTS = 2;
 
 /** Observes one process of a node that runs with `paging`, and injects the faults that must hit one of its reads. */
 export class PagedProcess implements PagedHooks {
@@ -29,6 +32,8 @@ export class PagedProcess implements PagedHooks {
    * because the repair sets the applied index back.
    */
   beforeRepair: GroupStatus | null = null;
+  /** The intact chunks that the store has forgotten because of {@link failReads}, until a repair has brought them back. */
+  readonly forgotten = new Set<PartName>();
   readonly #world: World;
   readonly #member: Member;
   readonly #alive: () => boolean;
@@ -81,6 +86,15 @@ export class PagedProcess implements PagedHooks {
     });
   }
 
+  /** Makes the disk fail this many reads, all of them of a view. */
+  failReads(times: number): void {
+    this.beforeRead = (part) => {
+      this.#member.sim.disk.fail({ kind: 'read', times: Math.min(times, READ_ATTEMPTS) });
+      if (times >= READ_ATTEMPTS) this.forgotten.add(part);
+      if (times > READ_ATTEMPTS) this.failReads(times - READ_ATTEMPTS);
+    };
+  }
+
   declines(): boolean {
     const declines = this.#random.chance(DECLINED_SHARE);
     if (declines) this.#world.count('view declined');
@@ -112,11 +126,12 @@ export class PagedProcess implements PagedHooks {
     if (this.#member.condition === 'up') this.#reach('after a view is opened for an install');
   }
 
-  stored({ root }: CheckpointView): void {
+  stored({ root }: CheckpointView, isPrivate: boolean): void {
     this.root = root;
-    const manifest = this.store.manifests().find((each) => each.root === root);
-    this.#world.count(manifest === undefined ? 'private checkpoint' : 'snapshot stored');
-    if (manifest?.agreed !== true) this.#reach('after stored, before the agreement');
+    this.#world.count(isPrivate ? 'private checkpoint' : 'snapshot stored');
+    if (isPrivate) this.#reach('after a private checkpoint is stored');
+    else if (!this.store.manifests().some((each) => each.root === root && each.agreed))
+      this.#reach('after stored, before the agreement');
   }
 
   misused(what: string): void {
@@ -135,7 +150,8 @@ export class PagedProcess implements PagedHooks {
       this.#world.starting -= 1;
       this.beforeRepair = null;
     });
-    if (!truth.checkpoints.rotten.has(id) && !truth.mirror(id).damaged)
+    const isInjected = [...this.forgotten].some((part) => message.includes(part));
+    if (!isInjected && !truth.checkpoints.rotten.has(id) && !truth.mirror(id).damaged)
       this.#violate('a view keeps its chunks', `has a sound disk, but reports: ${message}`);
   }
 
@@ -143,6 +159,7 @@ export class PagedProcess implements PagedHooks {
   restored(): void {
     if (!this.#isDamaged) return;
     this.#isDamaged = false;
+    for (const part of this.forgotten) if (this.store.has(part)) this.forgotten.delete(part);
     const isFetched = this.#world.truth.checkpoints.isInstalling(this.#member.id);
     this.#world.count(isFetched ? 'repair from peers' : 'local repair');
     // The replay is too short for the clients' reads to hit it often. The machine checks at which index it is queried.
@@ -160,10 +177,11 @@ export class PagedProcess implements PagedHooks {
       get: (name, done) => store.get(name, done),
       getNow: (name) => this.#getNow(store, name),
       put: (parts, done) => {
+        const point = this.#pointOfPut();
         this.#pendingPuts += 1;
         store.put(parts, (error) => {
           this.#pendingPuts -= 1;
-          if (this.#member.group?.status().checkpoints?.cutting != null) this.#reach('during a cut');
+          if (point !== null) this.#reach(point);
           if (this.#alive()) done(error);
         });
       },
@@ -173,6 +191,13 @@ export class PagedProcess implements PagedHooks {
       onFault: (listener) => store.onFault?.(listener),
       close: (done) => store.close(done),
     };
+  }
+
+  /** The status omits a private cut, but only a cut or a sync session puts chunks. */
+  #pointOfPut(): PagingPoint | null {
+    const status = this.#member.group?.status();
+    if (status?.checkpoints?.cutting != null) return 'during a cut';
+    return status === undefined || status.sync?.session != null ? null : 'during a private cut';
   }
 
   #getNow(store: SnapshotStore, name: PartName): Uint8Array | null {
@@ -189,7 +214,7 @@ export class PagedProcess implements PagedHooks {
     return null;
   }
 
-  #reach(point: Parameters<World['traps']['paging']>[1]): void {
+  #reach(point: PagingPoint): void {
     if (this.#alive()) this.#world.traps.paging(this.#member.id, point);
   }
 

@@ -23,6 +23,8 @@ export const PAGING_POINTS = [
   'after stored, before the agreement',
   'after a view is opened for an install',
   'while the collector moves a chunk',
+  'during a private cut',
+  'after a private checkpoint is stored',
 ] as const;
 
 export type PagingPoint = (typeof PAGING_POINTS)[number];

@@ -37,7 +37,7 @@ export const PAGING: readonly Bug[] = [
   ...bySeeds(/^an unverified state is never used: .* stored is called/, {
     'stored-during-install': {
       what: 'A snapshot is stored between openSnapshot and installSnapshot',
-      seed: 9,
+      seed: 28,
       marks: { 'no-stored-in-install': 'false' },
     },
   }),
@@ -76,7 +76,7 @@ export const PAGING: readonly Bug[] = [
   ...bySeeds(/^an unverified state is never used: .* after it had reached/, {
     'reads-during-replay': {
       what: 'A repaired node answers weak reads before it has applied as much as before',
-      seed: 3,
+      seed: 8,
       marks: { 'serves-from': 'Number.POSITIVE_INFINITY' },
     },
   }),
