@@ -73,6 +73,8 @@ const HEARTBEATS_BYTES = 4_096;
 const MAX_EVENTS = 5_000_000;
 /** Ten election timeouts. */
 const LIVENESS_TIMEOUT_MS = 10 * TIMING.electionMaxMs;
+/** The time allowed for a catch-up by the slowest sync strategy. */
+const COURIER_MS = 60_000;
 /** The time allowed for the operator to resolve state machine failures, and how long a poison command may still be in flight. */
 const OPERATED_MS = 40_000;
 const POISON_MS = 3_000;
@@ -305,6 +307,10 @@ class Run {
       !(await this.#until('no call is open', this.#clients.timeoutMs + 3_500, () => this.#clients.open === 0))
     )
       return;
+    // The courier makes one round trip for each inner chunk, so its speed does not depend on the bandwidth.
+    const hasNoCourier = (): boolean =>
+      this.#expected.every(({ live }) => live?.status().sync?.session?.strategy !== 'courier');
+    if (!(await this.#until('no courier is fetching', COURIER_MS, hasNoCourier))) return;
     const known = 'every member has applied the same entries, and removed nodes were notified';
     if (!(await this.#until(known, limitMs, () => this.#isAtRest()))) return;
     // With all faults healed, the group must reject a second process that runs on a copy of a node's directory. That takes
