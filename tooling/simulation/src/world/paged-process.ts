@@ -181,6 +181,9 @@ export class PagedProcess implements PagedHooks {
         this.#pendingPuts += 1;
         store.put(parts, (error) => {
           this.#pendingPuts -= 1;
+          // A replay writes a chunk again only after the local repair has ended.
+          if (error === null && !this.#isDamaged)
+            for (const part of parts.keys()) this.forgotten.delete(part);
           if (point !== null) this.#reach(point);
           if (this.#alive()) done(error);
         });
