@@ -6,7 +6,7 @@ import { forgetClocks, noteClock } from './group-time.ts';
 import { isBoundByLease, leaderIsAlive } from './lease.ts';
 import type { PreVote, Vote, VoteReply } from './messages.ts';
 import { nextStamp, stageEntries } from './persistence.ts';
-import { hasQuorum, quorumIsLost } from './quorum.ts';
+import { hasQuorum, quorumIsLost, votersOf } from './quorum.ts';
 import { forgetReads } from './reads.ts';
 import { broadcastAppends, newPeer, trackedPeers } from './replication.ts';
 import { endSession, forgetKept } from './session-state.ts';
@@ -14,6 +14,9 @@ import { beginMeasuring, noteSuccession } from './slow-leader.ts';
 import { excuseDowntime } from './time-jumps.ts';
 import { stepDownBackoffMs } from './timing.ts';
 import { isResponsive, successors } from './transfer.ts';
+
+/** How long an install may keep a sole voter from campaigning, in milliseconds. */
+const MAX_INSTALL_PAUSE_MS = 600_000;
 
 /** Becomes a follower in `term`. `leader` is the leader of that term, if it is known (Raft §5.1). */
 export function becomeFollower(core: Core, term: Term, leader: MemberKey | null): void {
@@ -58,12 +61,17 @@ export function suspend(core: Core, reason: string | null): void {
   if (reason !== null && core.role !== 'follower') stepDown(core, reason);
 }
 
-/** Keeps this node from campaigning during its session's install, or else for as long as after a step-down. */
+/** Keeps a sole voter from campaigning during its session's install, or else for as long as after a step-down. */
 export function postponeCampaign(core: Core, epoch: number, isInstalling: boolean): void {
   if (core.session?.epoch !== epoch) return;
-  core.session.busyUntil = isInstalling
-    ? Number.POSITIVE_INFINITY
-    : core.now + stepDownBackoffMs(core.options);
+  core.session.busyUntil = core.now + (isInstalling ? MAX_INSTALL_PAUSE_MS : stepDownBackoffMs(core.options));
+}
+
+/** The configuration may have changed since the campaign was postponed, so it is checked here. */
+function isCampaignPostponed({ now, session, log, options }: Core): boolean {
+  return (
+    now < (session?.busyUntil ?? now) && votersOf(log.configuration).every((key) => key === options.self)
+  );
 }
 
 /** Steps down for lack of a quorum. No warning is logged if the missing voters were stopped cleanly, as when the whole group stops. */
@@ -91,7 +99,7 @@ export function handOver(core: Core, why: string): void {
 export function campaign(core: Core): void {
   resetElectionTimer(core);
   const mayLead = isSelfVoter(core) || standsIn(core);
-  if (core.suspended || core.now < (core.session?.busyUntil ?? core.now)) return;
+  if (core.suspended || isCampaignPostponed(core)) return;
   if (!mayLead || core.disk.full || diskIsStalled(core)) {
     if (core.role !== 'follower') becomeFollower(core, core.term, null);
     core.leader = null;

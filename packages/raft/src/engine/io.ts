@@ -55,7 +55,7 @@ export type Input =
   | { readonly type: 'session-append'; readonly epoch: number; readonly entries: readonly Entry[] }
   | { readonly type: 'session-commit'; readonly epoch: number; readonly at: Cursor }
   | { readonly type: 'session-finish'; readonly epoch: number; readonly at: Cursor }
-  /** A sole voter's repair has made progress. With `isInstalling`, it counts as doing so until the next such input. */
+  /** A sole voter's repair has made progress. With `isInstalling`, it counts as doing so until the next such input, for ten minutes at most. */
   | { readonly type: 'session-progress'; readonly epoch: number; readonly isInstalling: boolean }
   /**
    * A sync session asks to reset the log to a checkpoint that is complete in the store. `configuration` is the active configuration

@@ -45,6 +45,13 @@ describe('a repair', () => {
     expect(refusalOf(bench.step({ type: 'session-finish', epoch: 1, at: at(8, 2) }))).toMatch(/corrupt/);
   });
 
+  it('postpones no campaign of one of several voters, although it was alone when its install began', () => {
+    const bench = damaged();
+    bench.step({ type: 'session-progress', epoch: 1, isInstalling: true });
+    for (let i = 0; i < 20 && bench.engine.role === 'follower'; i++) bench.tick();
+    expect(bench.engine.role).toBe('pre-candidate');
+  });
+
   it('leaves the log to replication, whose appends do not end it', () => {
     const bench = damaged();
     const effects = bench.hear('b', { ...append(3, at(9, 2), [], 10), entries: entriesOf(10, 11) });

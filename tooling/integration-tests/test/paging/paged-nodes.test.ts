@@ -294,6 +294,16 @@ describe('a lost chunk', () => {
     },
   );
 
+  it('of a sole voter does not keep it from leading if the install hangs', async () => {
+    const { cluster, shared } = await withLearner();
+    cluster.lose('n1', shared);
+    await expect(cluster.total('n1')).rejects.toMatchObject({ code: 'OFFLINE' });
+    await cluster.until('the repair begins', () => cluster.sync('n1').session !== null);
+    slowDown(cluster, 'n1', 'commit', 86_400_000);
+    const { group } = cluster.member('n1');
+    expect(await cluster.sim.runUntil(() => group.status().role === 'leader', 660_000)).toBe(true);
+  });
+
   it('of a sole voter does not keep it from leading once its learner is gone', async () => {
     const { cluster, shared } = await withLearner();
     cluster.lose('n1', shared);

@@ -95,6 +95,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'core/stored-subtree',
     'core/stored-tree',
     'raft/pager',
+    'raft/election:MAX_INSTALL_PAUSE_MS',
     'raft/quarantine:BUSY_MS',
     'raft/quarantine:MAX_LOCAL_PAUSE_MS',
   ],
