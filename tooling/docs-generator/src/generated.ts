@@ -26,7 +26,12 @@ export const GENERATED: Readonly<Record<string, () => string>> = {
   'group-limits': () => fieldsOf(`${RAFT}/api/options.ts`, 'Limits', LIMIT),
   'server-limits': () => fieldsOf(`${NODE}/settings/settings.ts`, 'ServerLimits', LIMIT),
   checkpoints: () =>
-    optionsOf(`${RAFT}/api/checkpoint-options.ts`, 'CheckpointOptions', ['store', 'format', 'saver', 'paging']),
+    optionsOf(`${RAFT}/api/checkpoint-options.ts`, 'CheckpointOptions', [
+      'store',
+      'format',
+      'saver',
+      'paging',
+    ]),
   paging: () => optionsOf(`${RAFT}/api/checkpoint-options.ts`, 'PagingOptions'),
   'paging-fields': () => fieldsOf(`${RAFT}/api/checkpoints.ts`, 'PagingStatus', FIELD),
   'error-codes': errorCodes,

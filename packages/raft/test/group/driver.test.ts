@@ -195,7 +195,14 @@ describe('a disk that fails', () => {
 
 it('the sync port hides an ended session, and exposes the current log', () => {
   const { driver, log } = behind();
-  const options = { log, machine: {}, identity: {}, timing: {}, transport: {}, checkpoints: null };
+  const options = {
+    log,
+    machine: { views: null },
+    identity: {},
+    timing: {},
+    transport: {},
+    checkpoints: null,
+  };
   const port = syncPortOf({ options } as never, { driver, genesisEntry: { genesis: {} } } as never);
   expect([1, 2].map((epoch) => port.engineSession(epoch)?.epoch)).toEqual([1, undefined]);
   expect(port.log.last).toEqual(at(5, 1));

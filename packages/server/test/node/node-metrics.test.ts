@@ -77,7 +77,8 @@ describe('the metrics of a node', () => {
   it('have every counter from the start', async () => {
     const status = group.status();
     const sync = { session: null, totals: { done: 0, failed: 0, bytes: 0 } } as never;
-    group.status = () => ({ ...status, sync });
+    const checkpoints = { kept: [], paging: { coldReads: 0 } } as never;
+    group.status = () => ({ ...status, sync, checkpoints });
     const counts = { connections: 0, accepted: 0, refused: 0, requests: 0 };
     Object.assign(service, {
       metrics,
