@@ -158,7 +158,10 @@ export function pagingOf(
     throw lacks(`a state machine with openSnapshot, which ${name} lacks`);
   const { getNow, durable, descriptor } = store;
   if (getNow === undefined) throw lacks(`a checkpoint store with getNow, which ${descriptor.name} lacks`);
-  if (durable !== true) throw lacks(`a durable checkpoint store, which ${descriptor.name} is not`);
+  if (durable !== true)
+    throw mismatch(
+      `the option paging needs a durable checkpoint store, which ${descriptor.name} is not: give the node a data directory, or remove the option`,
+    );
   const views = new CheckpointViews({ store: store as CheckpointViewsDeps['store'], hasher, cacheBytes });
   return { cacheBytes, overlayBytes, views };
 }
