@@ -35,7 +35,7 @@ export const CHECKPOINTS: readonly Bug[] = [
       seed: 4,
       file: 'packages/raft/src/machine/applier.ts',
       find: '      installChecked(machine,',
-      replace: '      if (this.#at.index > 0) snapshot.release();\n      else installChecked(machine,',
+      replace: '      if (this.#at.index > 0) state.machine.release();\n      else installChecked(machine,',
     },
   }),
   ...foundBy(simulate, /^a majority has reported each agreed root:/, {
