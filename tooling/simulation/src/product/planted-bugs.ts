@@ -436,6 +436,7 @@ export const BUGS: readonly Bug[] = [
       },
       'resent-read-sees-later-write': {
         what: 'A resent read is delivered although a later write has overtaken it',
+        seed: 2,
         file: CALLS,
         find: 'const { id, spec, rivals } = call;',
         replace: 'const { id, spec } = call; const rivals = [];',
@@ -452,6 +453,7 @@ export const BUGS: readonly Bug[] = [
       },
       'conditions-always-hold': {
         what: 'A read-only transaction does not check that its reads belong to one state',
+        seed: 2,
         marks: { 'condition-holds': 'true' },
         symptom: /half of a write/,
       },
