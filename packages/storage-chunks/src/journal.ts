@@ -151,7 +151,7 @@ export class Journal {
     for (const job of jobs) {
       if ('work' in job) yield* job.work();
       else if (yield* this.#verify(job)) {
-        // Do not discard good bytes in favour of a copy that nobody has verified. The read removes a damaged copy from the index.
+        // Do not discard good bytes in favour of an unverified copy. The read removes a damaged copy from the index.
         const unread = [...job.parts.keys()].filter((name) => this.#index.isUnread(name));
         if (unread.length > 0) yield* this.#files.read(unread);
         for (const [name, bytes] of job.parts) if (!this.#index.touch(name)) fresh.set(name, bytes);

@@ -38,7 +38,7 @@ export interface PagerDeps {
   setFull(isFull: boolean): void;
 }
 
-/** What the pager uses of the component that writes checkpoints. */
+/** The members of `Cutting` that the pager uses. */
 interface PagerCutting {
   readonly isIdle: boolean;
   readonly waitsForSpace: boolean;

@@ -16,7 +16,7 @@ export interface Keys {
   readonly round: number;
 }
 
-/** What a member can be asked to do. It answers with a {@link MachineReport}. */
+/** A task for a member, which answers with a {@link MachineReport}. */
 export type MachineTask =
   | ({ readonly type: 'write' | 'read' } & Keys)
   | { readonly type: 'checkpoint' | 'report' };

@@ -13,7 +13,7 @@ import { PagedStore } from '@smalti/machine';
 /** Adds to the counters `from`, inclusive, to `to`, exclusive, or deletes them if `amount` is 0. */
 export type Addition = readonly [from: number, to: number, amount: number];
 
-/** What a {@link DatabaseMachine} keeps across restarts. The rows equal the checkpoint `root`, except for the keys in `written`. */
+/** The data that a {@link DatabaseMachine} keeps across restarts. The rows equal the checkpoint `root`, except for the keys in `written`. */
 export class Database {
   rows = new Map<string, string>();
   written = new Map<string, number>();

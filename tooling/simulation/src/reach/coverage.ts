@@ -18,7 +18,7 @@ const TEXT = 160;
 const PAGED_ONLY =
   /^packages\/raft\/src\/(checkpoints\/(pager|local-repair|chunk-check)|machine\/guarded-machine)\.ts$/;
 
-/** What the report needs to know of a run. */
+/** The results of a run that the report uses. */
 interface ReportOptions {
   /** The first seed of the run. */
   readonly first: number;
