@@ -93,7 +93,7 @@ export class MissingParts {
     this.#anchor = anchor;
     this.#lease = view.lease(null, cx.clock.now() + LEASE_MS);
     this.#rootLeases.push(view.lease(anchor.root, cx.clock.now() + LEASE_MS));
-    this.#whole = new WholeParts(view, cx.hasher, () => cx.wakeAfter(0));
+    this.#whole = new WholeParts(view, cx.hasher, cx.clock, () => cx.wakeAfter(0));
     this.#plan = this.#newPlan();
   }
 

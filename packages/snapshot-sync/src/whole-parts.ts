@@ -1,4 +1,5 @@
 import {
+  type Clock,
   DamagedPart,
   type Hasher,
   type Manifest,
@@ -11,6 +12,8 @@ import { NameSet } from './name-set.ts';
 
 /** The number of concurrent reads, kept below the runtime's limit per session to leave capacity for other reads. */
 const MAX_BATCH_PARTS = 32;
+/** The scan is abandoned after this long. The runtime does not count it as progress, and ends a session after 30 s without any. */
+const MAX_SCAN_MS = 20_000;
 
 /**
  * The set of chunks reachable from complete local checkpoints. When another checkpoint refers to one of them, that whole subtree can be
@@ -19,22 +22,26 @@ const MAX_BATCH_PARTS = 32;
 export class WholeParts {
   readonly #view: SnapshotView;
   readonly #hasher: Hasher;
+  readonly #clock: Pick<Clock, 'now'>;
+  readonly #deadline: number;
   readonly #sets: NameSet[] = [];
   readonly #left: Manifest[];
   readonly #changed: () => void;
   #done = false;
 
   /** `changed` is called when the set is complete. */
-  constructor(view: SnapshotView, hasher: Hasher, changed: () => void) {
+  constructor(view: SnapshotView, hasher: Hasher, clock: Pick<Clock, 'now'>, changed: () => void) {
     this.#view = view;
     this.#hasher = hasher;
+    this.#clock = clock;
+    this.#deadline = clock.now() + MAX_SCAN_MS;
     this.#changed = changed;
     // Manifests are ordered oldest first, so popping scans the newest first.
     this.#left = [...view.manifests()];
     this.#next();
   }
 
-  /** True once all local checkpoints have been scanned. */
+  /** True once all local checkpoints have been scanned, or the time for that is over. */
   get done(): boolean {
     return this.#done;
   }
@@ -43,9 +50,13 @@ export class WholeParts {
     return this.#sets.some((set) => set.has(name));
   }
 
+  get #isOverdue(): boolean {
+    return this.#clock.now() >= this.#deadline;
+  }
+
   #next(): void {
     const manifest = this.#left.pop();
-    if (manifest === undefined) {
+    if (manifest === undefined || this.#isOverdue) {
       this.#done = true;
       this.#changed();
       return;
@@ -76,7 +87,7 @@ export class WholeParts {
     this.#next();
   }
 
-  /** Reads chunks in batches. If one is missing, skips the whole checkpoint. */
+  /** Reads chunks in batches. If one is missing, or the scan is overdue, skips the whole checkpoint. */
   #read(names: readonly PartName[], then: (parts: readonly Uint8Array[]) => void): void {
     const parts: (Uint8Array | null)[] = [];
     let at = 0;
@@ -89,7 +100,7 @@ export class WholeParts {
           parts[place] = bytes;
           left -= 1;
           if (left > 0) return;
-          if (parts.includes(null)) this.#next();
+          if (parts.includes(null) || this.#isOverdue) this.#next();
           else if (at < names.length) some();
           else then(parts as Uint8Array[]);
         });

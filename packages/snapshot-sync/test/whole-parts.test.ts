@@ -11,8 +11,9 @@ import { checkpointAt } from './checkpoint-at.ts';
 const { manifest, root, parts } = checkpointAt(makeLog(10)[9], 500);
 const names = [...parts.keys()];
 
-/** Returns the complete chunks found in a store that has the whole checkpoint except `missing`. */
-function wholeWithout(missing: PartName | null): WholeParts {
+/** Returns the complete chunks found in a store that has the whole checkpoint except `missing`. Each read takes `readMs`. */
+function wholeWithout(missing: PartName | null, readMs = 0): WholeParts {
+  let now = 0;
   const bytesOf = (name: PartName): Uint8Array | null =>
     name === missing ? null : (parts.get(name) ?? null);
   const answers: (() => void)[] = [];
@@ -21,8 +22,11 @@ function wholeWithout(missing: PartName | null): WholeParts {
     has: (name) => bytesOf(name) !== null,
     get: (name, done) => answers.push(() => done(null, bytesOf(name))),
   };
-  const whole = new WholeParts(view as SnapshotView, simHasher, () => {});
-  for (let answer = answers.shift(); answer !== undefined; answer = answers.shift()) answer();
+  const whole = new WholeParts(view as SnapshotView, simHasher, { now: () => now }, () => {});
+  for (let answer = answers.shift(); answer !== undefined; answer = answers.shift()) {
+    now += readMs;
+    answer();
+  }
   return whole;
 }
 
@@ -33,6 +37,11 @@ it('a checkpoint is complete with all its parts, and incomplete without any one 
     const found = wholeWithout(missing);
     expect([found.done, found.has(root)]).toEqual([true, false]);
   }
+});
+
+it('a scan that would outlast the stall timeout of the session is abandoned, and trusts nothing', () => {
+  const slow = wholeWithout(null, 20_000);
+  expect([slow.done, names.some((name) => slow.has(name))]).toEqual([true, false]);
 });
 
 it('reads for a checkpoint that is no longer wanted are ignored', () => {

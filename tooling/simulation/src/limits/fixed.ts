@@ -103,6 +103,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'raft/bounds',
     'raft/session-state',
     'snapshot-sync/missing-parts:MAX_PUT_BYTES',
+    'snapshot-sync/whole-parts:MAX_SCAN_MS',
     // This limit is lower than the maximum number of members. A sync session that gets no slot is given no lease.
     'snapshot-sync/peer-leases:MAX_LEASES',
     'sync-kit/async-session',
