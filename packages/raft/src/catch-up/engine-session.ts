@@ -70,7 +70,10 @@ export class DrivenSession implements EngineSession {
       this.#setInstalling(false);
       done(error);
     };
-    const refusal = this.#installer.install(this.epoch, anchor, ended, progressed);
+    const refusal = this.#installer.install(this.epoch, anchor, ended, () => {
+      progressed();
+      this.progressed();
+    });
     // An install shows no progress while a state machine rebuilds its database, or while the store checks its chunks.
     if (refusal === null && !hasEnded) this.#setInstalling(true);
     return refusal;

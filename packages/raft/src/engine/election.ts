@@ -15,7 +15,10 @@ import { excuseDowntime } from './time-jumps.ts';
 import { stepDownBackoffMs } from './timing.ts';
 import { isResponsive, successors } from './transfer.ts';
 
-/** How long an install may keep a sole voter from campaigning, in milliseconds. */
+/**
+ * How long an install that reads no chunk may keep a sole voter from campaigning, in milliseconds. It must end before the sync session's
+ * own limit for an install (630 s), or each retry of a hung install would postpone the campaign again.
+ */
 const MAX_INSTALL_PAUSE_MS = 600_000;
 
 /** Becomes a follower in `term`. `leader` is the leader of that term, if it is known (Raft §5.1). */

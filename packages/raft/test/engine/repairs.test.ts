@@ -45,7 +45,7 @@ describe('a repair', () => {
     expect(refusalOf(bench.step({ type: 'session-finish', epoch: 1, at: at(8, 2) }))).toMatch(/corrupt/);
   });
 
-  it('postpones no campaign of one of several voters, although it was alone when its install began', () => {
+  it('postpones no campaign of one of several voters', () => {
     const bench = damaged();
     bench.step({ type: 'session-progress', epoch: 1, isInstalling: true });
     for (let i = 0; i < 20 && bench.engine.role === 'follower'; i++) bench.tick();
