@@ -234,6 +234,19 @@ class Run {
     return held;
   }
 
+  /** The courier makes one round trip for each inner chunk, so the time allowed for the bandwidth does not cover it. */
+  #untilNoCourierAdvances(): Promise<boolean> {
+    const { sim } = this.#world;
+    let seen = { progress: '', at: sim.now };
+    return this.#until('no courier is fetching', COURIER_MS, () => {
+      const sessions = this.#expected.map(({ live }) => live?.status().sync?.session);
+      const couriers = sessions.filter((session) => session?.strategy === 'courier');
+      const progress = couriers.map((session) => session?.progress?.bytesDone).join();
+      if (progress !== seen.progress) seen = { progress, at: sim.now };
+      return couriers.length === 0 || sim.now - seen.at > LIVENESS_TIMEOUT_MS;
+    });
+  }
+
   #isReady(): boolean {
     const { members, truth } = this.#world;
     // A sole voter sends no message that would reveal its commit index.
@@ -307,10 +320,7 @@ class Run {
       !(await this.#until('no call is open', this.#clients.timeoutMs + 3_500, () => this.#clients.open === 0))
     )
       return;
-    // The courier makes one round trip for each inner chunk, so its speed does not depend on the bandwidth.
-    const hasNoCourier = (): boolean =>
-      this.#expected.every(({ live }) => live?.status().sync?.session?.strategy !== 'courier');
-    if (!(await this.#until('no courier is fetching', COURIER_MS, hasNoCourier))) return;
+    if (!(await this.#untilNoCourierAdvances())) return;
     const known = 'every member has applied the same entries, and removed nodes were notified';
     if (!(await this.#until(known, limitMs, () => this.#isAtRest()))) return;
     // With all faults healed, the group must reject a second process that runs on a copy of a node's directory. That takes
