@@ -1,7 +1,4 @@
-export { abortedError, onAbort, withSignal } from './abort/abort.ts';
-export type { ArchiveObject, ByteRange, CheckpointArchive } from './archive/checkpoint-archive.ts';
-export type { CommittedLog } from './archive/committed-log.ts';
-export type { ArchivedParts, PartArchive, PartRead } from './archive/part-archive.ts';
+export { abortedError, onAbort, withSignal } from './building-blocks/abort.ts';
 export {
   CHECKPOINT_VERSION,
   type CheckpointBase,
@@ -53,8 +50,8 @@ export {
   type WalkAnswer,
   type WalkStep,
   walkTree,
-} from './checkpoint/index.ts';
-export { InFlightMap } from './client-session/in-flight-map.ts';
+} from './building-blocks/checkpoint/index.ts';
+export { InFlightMap } from './building-blocks/client-session/in-flight-map.ts';
 export {
   type ClientSessionId,
   type CommandId,
@@ -81,185 +78,21 @@ export {
   sessionKeyOf,
   toClientSessionId,
   UNWRITTEN_RESULTS,
-} from './client-session/index.ts';
-export { ByteReader, DecodeError, readSafeInteger } from './codec/byte-reader.ts';
-export { ByteWriter, writeSafeInteger } from './codec/byte-writer.ts';
-export { bytesCodec, type Codec, decodeTrusted, jsonCodec, textCodec, withoutCopies } from './codec/codec.ts';
-export { compareBytes } from './codec/compare-bytes.ts';
-export { behind, hasRoom, roomyBytes } from './codec/head-room.ts';
-export { fromHex, toHex } from './codec/hex.ts';
-export { ownBytes, ownPieces } from './codec/own-bytes.ts';
-export { type ReusableWriter, reusedWriter } from './codec/reused-writer.ts';
-export { type Discovery, MAX_DISCOVERED_ADDRESSES } from './discovery/discovery.ts';
-export {
-  type CommandEnvelope,
-  decodeEnvelope,
-  encodeEnvelope,
-  MAX_ENVELOPE_BYTES,
-  MAX_RUN_PARTS,
-  type PlainCommand,
-  type RunPart,
-  type SessionClose,
-  type SessionCommand,
-  type SessionFill,
-  type SessionPlace,
-} from './entry/command-envelope.ts';
-export { type Entry, EntryKind } from './entry/entry.ts';
-export {
-  checksumOf,
-  type EntryDraft,
-  FRAME_HEADER_BYTES,
-  Framer,
-  isKnownKind,
-  joinFrames,
-  MAX_PAYLOAD_BYTES,
-  payloadOf,
-  readFrames,
-} from './entry/frame.ts';
-export {
-  decodeSkip,
-  type EntryName,
-  encodeSkip,
-  isSkipReason,
-  MAX_SKIP_REASON_BYTES,
-  nameOfEntry,
-  SKIPPED_REASON,
-  type Skip,
-  sameEntry,
-} from './entry/skip.ts';
-export { brand } from './errors/brand.ts';
-export { InvariantError, invariant, unreachable, violated } from './errors/invariant.ts';
-export {
-  type ErrorCode,
-  type ErrorFacts,
-  type Outcome,
-  RejectCommand,
-  SmaltiError,
-} from './errors/smalti-error.ts';
-export {
-  type Configuration,
-  type ConfigurationExtension,
-  decodeConfiguration,
-  encodeConfiguration,
-  isAddress,
-  keyOf,
-  MAX_ADDRESS_BYTES,
-  MAX_MEMBERS,
-  type Member,
-  membersOf,
-  type Preference,
-} from './group/configuration.ts';
-export { decodeGenesis, encodeGenesis, type Genesis } from './group/genesis.ts';
-export { deriveGroupId, type GroupIngredients } from './group/group-id.ts';
+} from './building-blocks/client-session/index.ts';
 export {
   ClosableIterator,
   type IteratorSource,
-} from './iterators/closable-iterator.ts';
-export {
-  type AnyCheckedMachine,
-  CheckedMachine,
-  type MachineListener,
-  machineError,
-} from './machine/checked-machine.ts';
-export { CheckedSnapshot, type SnapshotOrigin } from './machine/checked-snapshot.ts';
-export type { CheckpointView, ItemChange, KeyPosition } from './machine/checkpoint-view.ts';
-export { type ItemCursor, itemCursor } from './machine/item-cursor.ts';
-export {
-  decodeMachineVersion,
-  encodeMachineVersion,
-  type KnownVersions,
-  versionsOf,
-} from './machine/machine-version.ts';
-export { noopMachine } from './machine/noop-machine.ts';
-export {
-  type ApplyContext,
-  isSnapshotStateMachine,
-  type Snapshot,
-  type SnapshotItem,
-  type SnapshotSpan,
-  type SnapshotStateMachine,
-  type StateMachine,
-} from './machine/state-machine.ts';
+} from './building-blocks/closable-iterator.ts';
 export {
   checkOptions,
   checkOptionsObject,
   isOptionsObject,
   type OptionNames,
-} from './options/known-options.ts';
-export {
-  CheckpointViews,
-  type CheckpointViewsDeps,
-  type StoredCheckpoint,
-} from './paging/checkpoint-views.ts';
-export { checkedLogStore } from './plugin/checked-log-store.ts';
-export { checkedSnapshotStore } from './plugin/checked-snapshot-store.ts';
-export { checkedTransport } from './plugin/checked-transport.ts';
-export {
-  CONTRACTS,
-  type ContractName,
-  checkDescriptor,
-  type PluginDescriptor,
-  PluginMismatch,
-} from './plugin/descriptor.ts';
-export type { GuardPorts } from './plugin/plugin-guard.ts';
-export {
-  checkedCodec,
-  copyOf,
-  isBytes,
-  isThenable,
-  missingMethod,
-  synchronous,
-  wrongResult,
-} from './plugin/returned-values.ts';
-export type { Clock, Pacer, Scheduler, Timer } from './ports/clock.ts';
-export type { CompressionCodec, Compressor, CompressorCallback } from './ports/compressor.ts';
-export {
-  type Disk,
-  type DiskCallback,
-  DiskError,
-  type DiskErrorCode,
-  type DiskFile,
-  type DiskLock,
-  type OpenMode,
-} from './ports/disk.ts';
-export type { Hasher } from './ports/hasher.ts';
-export { type LogFields, type Logger, type Meter, silentLogger, silentMeter } from './ports/logger.ts';
-export type { Random } from './ports/random.ts';
-export { bringsConfiguration, LogIndex } from './storage/log-index.ts';
-export { logOver, type SaveLog } from './storage/log-over.ts';
-export { LogState } from './storage/log-state.ts';
-export {
-  type GroupLog,
-  type HardState,
-  type LogExtent,
-  type LogStore,
-  type LogWrite,
-  NO_HARD_STATE,
-  type NodeRecord,
-  type StoreCallback,
-  type StoreIdentity,
-  type TermStart,
-} from './storage/log-store.ts';
-export type { Manifest, PartName, SnapshotLease, SnapshotStore } from './storage/snapshot-store.ts';
-export type {
-  LogView,
-  SyncContext,
-  SyncProgress,
-  SyncProviderContext,
-  SyncSessionContext,
-  SyncTiming,
-} from './sync/contexts.ts';
-export type { ProviderPoll, Settled, SyncProvider } from './sync/provider.ts';
-export type { SessionPoll, SyncCost, SyncFarewell, SyncSession } from './sync/session.ts';
-export type { Anchor, SnapshotView, SnapshotWriter } from './sync/snapshots.ts';
-export type {
-  AnyStateMachine,
-  CannotSync,
-  StateSync,
-  StateSyncProvider,
-  StateSyncSession,
-} from './sync/state-sync.ts';
-export type { TicketClaims, TicketGrants, TicketValidator } from './tickets/ticket-validator.ts';
+} from './building-blocks/known-options.ts';
+export { noopMachine } from './building-blocks/noop-machine.ts';
+export { bringsConfiguration, LogIndex } from './building-blocks/storage/log-index.ts';
+export { logOver, type SaveLog } from './building-blocks/storage/log-over.ts';
+export { LogState } from './building-blocks/storage/log-state.ts';
 export {
   Acceptor,
   type AcceptorParts,
@@ -299,7 +132,174 @@ export {
   type Transport,
   type TransportGroup,
   writeRefusal,
-} from './transport/index.ts';
+} from './building-blocks/transport/index.ts';
+export {
+  checkedCodec,
+  copyOf,
+  isBytes,
+  isThenable,
+  missingMethod,
+  synchronous,
+  wrongResult,
+} from './building-blocks/validation/returned-values.ts';
+export { ByteReader, DecodeError, readSafeInteger } from './codec/byte-reader.ts';
+export { ByteWriter, writeSafeInteger } from './codec/byte-writer.ts';
+export { bytesCodec, type Codec, decodeTrusted, jsonCodec, textCodec, withoutCopies } from './codec/codec.ts';
+export { compareBytes } from './codec/compare-bytes.ts';
+export { behind, hasRoom, roomyBytes } from './codec/head-room.ts';
+export { fromHex, toHex } from './codec/hex.ts';
+export { ownBytes, ownPieces } from './codec/own-bytes.ts';
+export { type ReusableWriter, reusedWriter } from './codec/reused-writer.ts';
+export type { ArchiveObject, ByteRange, CheckpointArchive } from './contracts/archive/checkpoint-archive.ts';
+export type { CommittedLog } from './contracts/archive/committed-log.ts';
+export type { ArchivedParts, PartArchive, PartRead } from './contracts/archive/part-archive.ts';
+export {
+  CONTRACTS,
+  type ContractName,
+  checkDescriptor,
+  type PluginDescriptor,
+  PluginMismatch,
+} from './contracts/descriptor.ts';
+export { type Discovery, MAX_DISCOVERED_ADDRESSES } from './contracts/discovery.ts';
+export type { CheckpointView, ItemChange, KeyPosition } from './contracts/machine/checkpoint-view.ts';
+export { type ItemCursor, itemCursor } from './contracts/machine/item-cursor.ts';
+export {
+  type ApplyContext,
+  isSnapshotStateMachine,
+  type Snapshot,
+  type SnapshotItem,
+  type SnapshotSpan,
+  type SnapshotStateMachine,
+  type StateMachine,
+} from './contracts/machine/state-machine.ts';
+export {
+  type GroupLog,
+  type HardState,
+  type LogExtent,
+  type LogStore,
+  type LogWrite,
+  NO_HARD_STATE,
+  type NodeRecord,
+  type StoreCallback,
+  type StoreIdentity,
+  type TermStart,
+} from './contracts/storage/log-store.ts';
+export type { Manifest, PartName, SnapshotLease, SnapshotStore } from './contracts/storage/snapshot-store.ts';
+export type {
+  LogView,
+  SyncContext,
+  SyncProgress,
+  SyncProviderContext,
+  SyncSessionContext,
+  SyncTiming,
+} from './contracts/sync/contexts.ts';
+export type { ProviderPoll, Settled, SyncProvider } from './contracts/sync/provider.ts';
+export type { SessionPoll, SyncCost, SyncFarewell, SyncSession } from './contracts/sync/session.ts';
+export type { Anchor, SnapshotView, SnapshotWriter } from './contracts/sync/snapshots.ts';
+export type {
+  AnyStateMachine,
+  CannotSync,
+  StateSync,
+  StateSyncProvider,
+  StateSyncSession,
+} from './contracts/sync/state-sync.ts';
+export type { TicketClaims, TicketGrants, TicketValidator } from './contracts/ticket-validator.ts';
+export { brand } from './errors/brand.ts';
+export { InvariantError, invariant, unreachable, violated } from './errors/invariant.ts';
+export {
+  type ErrorCode,
+  type ErrorFacts,
+  type Outcome,
+  RejectCommand,
+  SmaltiError,
+} from './errors/smalti-error.ts';
+export {
+  type CommandEnvelope,
+  decodeEnvelope,
+  encodeEnvelope,
+  MAX_ENVELOPE_BYTES,
+  MAX_RUN_PARTS,
+  type PlainCommand,
+  type RunPart,
+  type SessionClose,
+  type SessionCommand,
+  type SessionFill,
+  type SessionPlace,
+} from './formats/command-envelope.ts';
+export {
+  type Configuration,
+  type ConfigurationExtension,
+  decodeConfiguration,
+  encodeConfiguration,
+  isAddress,
+  keyOf,
+  MAX_ADDRESS_BYTES,
+  MAX_MEMBERS,
+  type Member,
+  membersOf,
+  type Preference,
+} from './formats/configuration.ts';
+export { type Entry, EntryKind } from './formats/entry.ts';
+export {
+  checksumOf,
+  type EntryDraft,
+  FRAME_HEADER_BYTES,
+  Framer,
+  isKnownKind,
+  joinFrames,
+  MAX_PAYLOAD_BYTES,
+  payloadOf,
+  readFrames,
+} from './formats/frame.ts';
+export { decodeGenesis, encodeGenesis, type Genesis } from './formats/genesis.ts';
+export { deriveGroupId, type GroupIngredients } from './formats/group-id.ts';
+export {
+  decodeMachineVersion,
+  encodeMachineVersion,
+  type KnownVersions,
+  versionsOf,
+} from './formats/machine-version.ts';
+export {
+  decodeSkip,
+  type EntryName,
+  encodeSkip,
+  isSkipReason,
+  MAX_SKIP_REASON_BYTES,
+  nameOfEntry,
+  SKIPPED_REASON,
+  type Skip,
+  sameEntry,
+} from './formats/skip.ts';
+export { checkedLogStore } from './host/checked-plugins/checked-log-store.ts';
+export {
+  type AnyCheckedMachine,
+  CheckedMachine,
+  type MachineListener,
+  machineError,
+} from './host/checked-plugins/checked-machine.ts';
+export { CheckedSnapshot, type SnapshotOrigin } from './host/checked-plugins/checked-snapshot.ts';
+export { checkedSnapshotStore } from './host/checked-plugins/checked-snapshot-store.ts';
+export { checkedTransport } from './host/checked-plugins/checked-transport.ts';
+export type { GuardPorts } from './host/checked-plugins/plugin-guard.ts';
+export {
+  CheckpointViews,
+  type CheckpointViewsDeps,
+  type StoredCheckpoint,
+} from './host/paging/checkpoint-views.ts';
+export type { Clock, Pacer, Scheduler, Timer } from './ports/clock.ts';
+export type { CompressionCodec, Compressor, CompressorCallback } from './ports/compressor.ts';
+export {
+  type Disk,
+  type DiskCallback,
+  DiskError,
+  type DiskErrorCode,
+  type DiskFile,
+  type DiskLock,
+  type OpenMode,
+} from './ports/disk.ts';
+export type { Hasher } from './ports/hasher.ts';
+export { type LogFields, type Logger, type Meter, silentLogger, silentMeter } from './ports/logger.ts';
+export type { Random } from './ports/random.ts';
 export {
   type Cursor,
   cursor,

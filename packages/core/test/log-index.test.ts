@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { type Entry, EntryKind } from '../src/entry/entry.ts';
-import { bringsConfiguration, LogIndex } from '../src/storage/log-index.ts';
+import { bringsConfiguration, LogIndex } from '../src/building-blocks/storage/log-index.ts';
+import { type Entry, EntryKind } from '../src/formats/entry.ts';
 import type { Index } from '../src/vocabulary/cursor.ts';
 
 /** Indexes five entries of term 1, with configurations at 1, 3 and 5. */

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
-import { OpenSession } from '../src/client-session/open-session.ts';
+import { OpenSession } from '../src/building-blocks/client-session/open-session.ts';
 import {
   decodeResults,
   encodeResults,

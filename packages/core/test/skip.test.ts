@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { DecodeError } from '../src/codec/byte-reader.ts';
-import { EntryKind } from '../src/entry/entry.ts';
-import { Framer } from '../src/entry/frame.ts';
+import { EntryKind } from '../src/formats/entry.ts';
+import { Framer } from '../src/formats/frame.ts';
 import {
   decodeSkip,
   encodeSkip,
@@ -10,7 +10,7 @@ import {
   nameOfEntry,
   type Skip,
   sameEntry,
-} from '../src/entry/skip.ts';
+} from '../src/formats/skip.ts';
 import { toIndex, toTerm } from '../src/vocabulary/cursor.ts';
 import { type ClusterId, toPeerId } from '../src/vocabulary/ids.ts';
 import { nodeHasher } from './node-hasher.ts';

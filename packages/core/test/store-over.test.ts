@@ -1,6 +1,13 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import {
+  type KeptLogs,
+  type LogChange,
+  type LogMedium,
+  outlineOf,
+  storeOver,
+} from '../src/building-blocks/storage/index.ts';
+import {
   DiskError,
   type Entry,
   EntryKind,
@@ -18,7 +25,6 @@ import {
   toGroupId,
   toPeerId,
 } from '../src/index.ts';
-import { type KeptLogs, type LogChange, type LogMedium, outlineOf, storeOver } from '../src/storage/index.ts';
 import { nodeHasher } from './node-hasher.ts';
 
 const GROUP = toGroupId('ab'.repeat(32));

@@ -70,8 +70,8 @@ export type { GroupTopics, TopicInterest, TopicListener, TopicMessageId, TopicPe
 export type { Position, Reached, When } from './api/when.ts';
 export type { AnyStateSync } from './catch-up/strategy-codecs.ts';
 export type { SyncStatus, SyncTotals } from './catch-up/sync-status.ts';
-export { type LeadChange, leadChangeIn } from './engine/calendar.ts';
-export type { ChangeRefusalReason, MemberChange } from './engine/membership.ts';
+export type { ChangeRefusalReason, MemberChange } from './engine/membership/membership.ts';
+export { type LeadChange, leadChangeIn } from './engine/time/calendar.ts';
 export {
   type ElectionTiming,
   findTimingConflict,

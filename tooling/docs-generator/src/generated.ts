@@ -36,7 +36,7 @@ export const GENERATED: Readonly<Record<string, () => string>> = {
   'paging-fields': () => fieldsOf(`${RAFT}/api/checkpoints.ts`, 'PagingStatus', FIELD),
   'error-codes': errorCodes,
   'http-error-codes': httpErrorCodes,
-  'member-refusals': () => wordsOf(`${RAFT}/engine/membership.ts`, 'ChangeRefusalReason', REASON),
+  'member-refusals': () => wordsOf(`${RAFT}/engine/membership/membership.ts`, 'ChangeRefusalReason', REASON),
   'skip-refusals': () => wordsOf(`${RAFT}/api/errors.ts`, 'SkipRefusal', REASON),
   'status-fields': () => fieldsOf(`${RAFT}/api/status.ts`, 'GroupStatus', FIELD),
   'node-facts': () => fieldsOf(`${SERVER}/http/status-routes.ts`, 'NodeFacts', FIELD),

@@ -70,7 +70,7 @@ const files: Readonly<Record<string, string>> = {
     export const messages = $protobuf.roots;`,
   'packages/raft/src/index.ts': `export { group } from './group/group.ts';`,
   'packages/raft/src/engine/step.ts': `import { term } from '@smalti/core'; export const step = term;`,
-  'packages/raft/src/engine/election.ts': `
+  'packages/raft/src/engine/elections/election.ts': `
     import type { encode } from '@smalti/wire';
     export { step } from './step.ts';
     export type Encode = typeof encode;`,

@@ -131,3 +131,10 @@ export class RejectCommand extends Error {
 function isReleased(value: object): boolean {
   return value instanceof Error && value.name === 'RejectCommand' && 'reason' in value;
 }
+
+/** Returns the message of a thrown value, which may be an error of another realm. */
+export function messageOf(error: unknown): string {
+  const message: unknown =
+    typeof error === 'object' && error !== null ? Reflect.get(error, 'message') : error;
+  return String(message ?? 'no reason was given');
+}

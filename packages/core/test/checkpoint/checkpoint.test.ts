@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { decodePart } from '../../src/checkpoint/part-codec.ts';
+import { decodePart } from '../../src/building-blocks/checkpoint/part-codec.ts';
 import {
   CheckpointCutter,
   DamagedPart,

@@ -1,7 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { decodePart, PartKind, writeChild, writeEntry } from '../../src/checkpoint/part-codec.ts';
-import { nameOfPart } from '../../src/checkpoint/part-name.ts';
+import {
+  decodePart,
+  PartKind,
+  writeChild,
+  writeEntry,
+} from '../../src/building-blocks/checkpoint/part-codec.ts';
+import { nameOfPart } from '../../src/building-blocks/checkpoint/part-name.ts';
 import { ByteWriter, compareBytes, DamagedPart, walkTree } from '../../src/index.ts';
 import { nodeHasher } from '../node-hasher.ts';
 import { cutTree, drive, item, SMALL } from './parties.ts';

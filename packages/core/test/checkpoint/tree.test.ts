@@ -1,7 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { decodePart, PartKind, writeChild, writeEntry } from '../../src/checkpoint/part-codec.ts';
-import { nameToBytes } from '../../src/checkpoint/part-name.ts';
+import {
+  decodePart,
+  PartKind,
+  writeChild,
+  writeEntry,
+} from '../../src/building-blocks/checkpoint/part-codec.ts';
+import { nameToBytes } from '../../src/building-blocks/checkpoint/part-name.ts';
 import { ByteWriter } from '../../src/codec/byte-writer.ts';
 import {
   type CutPart,

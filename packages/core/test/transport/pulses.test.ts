@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import { LinkPulses } from '../../src/building-blocks/transport/bonding/link-pulses.ts';
+import type { Pulse } from '../../src/building-blocks/transport/bonding/pulse.ts';
 import { type Challenge, DecodeError, type Prove } from '../../src/index.ts';
-import { LinkPulses } from '../../src/transport/bonding/link-pulses.ts';
-import type { Pulse } from '../../src/transport/bonding/pulse.ts';
 import { Board, ManualClock, type ManualLink } from './board.ts';
 import { opener, party } from './parties.ts';
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
+import { RefusalReporter } from '../../src/building-blocks/transport/bonding/refusal-reporter.ts';
 import { type Refusal, silentLogger } from '../../src/index.ts';
-import { RefusalReporter } from '../../src/transport/bonding/refusal-reporter.ts';
 
 it('warns of the same reason once a minute, from any port, and reports every refusal to the groups', () => {
   const time = { ms: 0 };

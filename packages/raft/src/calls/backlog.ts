@@ -1,7 +1,7 @@
 import type { Clock, Entry, Index } from '@smalti/core';
 import { DEFAULT_TIMEOUT_MS, type GroupLimits } from '../api/defaults.ts';
 import { Overloaded, retryAfter } from '../api/errors.ts';
-import { entryMemoryBytes } from '../engine/entry-window.ts';
+import { entryMemoryBytes } from '../engine/log/entry-window.ts';
 import { DrainRate } from './drain-rate.ts';
 
 /** A proposal should commit within this many milliseconds, because after that its callers may have timed out. */

@@ -8,9 +8,9 @@ import {
   type Term,
 } from '@smalti/core';
 import type { CommandPreparer, MachineFork, PreparationLimits } from '../api/preparer.ts';
-import { leadIn } from '../engine/calendar.ts';
 import type { ProposalPosition } from '../engine/io.ts';
-import { jumpIn } from '../engine/time-jumps.ts';
+import { leadIn } from '../engine/time/calendar.ts';
+import { jumpIn } from '../engine/time/time-jumps.ts';
 import type { Driver } from '../group/driver.ts';
 import type { Applier } from '../machine/applier.ts';
 

@@ -12,7 +12,7 @@ import {
   type PartName,
   type Term,
 } from '@smalti/core';
-import { hasQuorum, quorumIsLost, votersOf } from '../engine/quorum.ts';
+import { hasQuorum, quorumIsLost, votersOf } from '../engine/state/quorum.ts';
 import type { GroupContext } from '../group/context.ts';
 import type { CheckpointsInLog, OpenMarker } from './checkpoints-in-log.ts';
 import { type MarkerRules, markerIn } from './marker-policy.ts';

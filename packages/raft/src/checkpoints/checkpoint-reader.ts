@@ -21,7 +21,7 @@ import {
   walkTree,
 } from '@smalti/core';
 import { call, nextTurn, type Steps } from '@smalti/core/steps';
-import { configurationOf } from '../engine/log.ts';
+import { configurationOf } from '../engine/log/log.ts';
 import { type GenesisEntry, openGenesisEntry } from '../founding/bootstrap.ts';
 
 /** The milliseconds of reading after which the reader yields to the event loop. */

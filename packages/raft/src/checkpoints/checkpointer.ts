@@ -24,7 +24,7 @@ import type { CheckpointReport } from '@smalti/wire';
 import type { CheckedCheckpoints } from '../api/checkpoint-options.ts';
 import type { CheckpointNews, CheckpointStatus } from '../api/checkpoints.ts';
 import type { Distrust } from '../api/errors.ts';
-import { isVoter } from '../engine/quorum.ts';
+import { isVoter } from '../engine/state/quorum.ts';
 import type { GroupContext } from '../group/context.ts';
 import type { Driver } from '../group/driver.ts';
 import type { SkipsInLog } from '../machine/skips-in-log.ts';

@@ -12,7 +12,7 @@ import {
   type PartName,
   sameCursor,
 } from '@smalti/core';
-import { configurationOf } from '../engine/log.ts';
+import { configurationOf } from '../engine/log/log.ts';
 
 /** A checkpoint marker entry whose outcome is not applied yet. */
 export interface OpenMarker {

@@ -8,7 +8,7 @@ import {
   showCursor,
 } from '@smalti/core';
 import { type Distrust, distrusted } from '../api/errors.ts';
-import { votersOf } from '../engine/quorum.ts';
+import { votersOf } from '../engine/state/quorum.ts';
 import type { GroupContext } from '../group/context.ts';
 import type { Driver } from '../group/driver.ts';
 import type { SkipsInLog } from '../machine/skips-in-log.ts';

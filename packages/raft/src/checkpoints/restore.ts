@@ -15,7 +15,7 @@ import {
   type Term,
 } from '@smalti/core';
 import { call, run, type Steps } from '@smalti/core/steps';
-import { configurationOf } from '../engine/log.ts';
+import { configurationOf } from '../engine/log/log.ts';
 import { type GenesisEntry, openGenesisEntry } from '../founding/bootstrap.ts';
 import { CheckpointReader } from './checkpoint-reader.ts';
 import { discard, genesisEntrySteps, isDamage, type LoadDeps, type Loaded, loadSteps } from './load.ts';

@@ -8,19 +8,20 @@ import {
   type Term,
   unreachable,
 } from '@smalti/core';
-import { prune, takeAnchor } from './anchors.ts';
-import { dueLead } from './calendar.ts';
-import { advanceCommit, followCommit } from './commit.ts';
-import { type Core, diskIsStalled, type EngineOptions, newCore, note, type Recovered } from './core.ts';
-import type { Fresh } from './core-parts.ts';
-import { distrust } from './distrust.ts';
-import { campaign, countOwnVote, handOver, loseQuorum, postponeCampaign, suspend } from './election.ts';
-import { acknowledge } from './follower.ts';
-import { clockJumped, groupTime, isAgreed, knowsTime } from './group-time.ts';
+import {
+  campaign,
+  countOwnVote,
+  handOver,
+  loseQuorum,
+  postponeCampaign,
+  suspend,
+} from './elections/election.ts';
+import { distrust } from './elections/rollback.ts';
+import { checkDisk, checkEventLoop, timeRound, timeWrite } from './elections/slow-leader.ts';
+import { beginTransfer, expireTransfer } from './elections/transfer.ts';
 import { receive } from './inbox.ts';
-import { beginRepair, install, mayInstall } from './install.ts';
 import type { Effect, EngineRole, Input, LogShape, ProposalPosition } from './io.ts';
-import { makeEager } from './observers.ts';
+import { change, notifyRemoved, settleConfiguration } from './membership/reconfiguration.ts';
 import {
   completeWrite,
   flushOutbox,
@@ -29,9 +30,11 @@ import {
   stageEntries,
   voidWrites,
 } from './persistence.ts';
-import { quorumValue } from './quorum.ts';
-import { expireReads, handleRead, replyTimeoutMs, startRound } from './reads.ts';
-import { change, notifyRemoved, settleConfiguration } from './reconfiguration.ts';
+import { expireReads, handleRead, replyTimeoutMs, startRound } from './reads/reads.ts';
+import { advanceCommit, followCommit } from './replication/commit.ts';
+import { acknowledge } from './replication/follower.ts';
+import { makeEager } from './replication/observers.ts';
+import { objected, recordPulse } from './replication/quiescence.ts';
 import {
   beatOrRest,
   broadcastAppends,
@@ -41,12 +44,16 @@ import {
   peerBonded,
   peerUnbonded,
   serveObservers,
-} from './replication.ts';
-import { objected, recordPulse } from './rest.ts';
-import { appendCommitted, commitInSession, finishSession } from './session-requests.ts';
-import { checkDisk, checkEventLoop, timeRound, timeWrite } from './slow-leader.ts';
-import { noteLastStamp } from './time-jumps.ts';
-import { beginTransfer, expireTransfer } from './transfer.ts';
+} from './replication/replication.ts';
+import { type Core, diskIsStalled, type EngineOptions, newCore, note, type Recovered } from './state/core.ts';
+import { quorumValue } from './state/quorum.ts';
+import type { Fresh } from './state/substates.ts';
+import { prune, takeAnchor } from './sync-session/anchors.ts';
+import { beginRepair, install, mayInstall } from './sync-session/install.ts';
+import { appendCommitted, commitInSession, finishSession } from './sync-session/session-requests.ts';
+import { dueLead } from './time/calendar.ts';
+import { clockJumped, groupTime, isAgreed, knowsTime } from './time/group-time.ts';
+import { noteLastStamp } from './time/time-jumps.ts';
 import { type EngineView, type SessionView, sessionOf, viewOf } from './view.ts';
 
 /** The consensus rules, without I/O, clocks or promises. Equal options and inputs give equal effects, which the driver executes. */

@@ -1,14 +1,20 @@
 import { type Index, type MemberKey, unreachable } from '@smalti/core';
-import { type Core, isAbsurd, note, send } from './core.ts';
-import { isDoubtful } from './doubt.ts';
-import { becomeFollower, handlePreVote, handleVote, handleVoteReply, takeOver } from './election.ts';
-import { handleAppend, handleCatchUp, handleHeartbeat } from './follower.ts';
-import { leaderIsAlive } from './lease.ts';
+import { isDoubtful } from './elections/doubt.ts';
+import {
+  becomeFollower,
+  handlePreVote,
+  handleVote,
+  handleVoteReply,
+  takeOver,
+} from './elections/election.ts';
+import { mayTakeOver } from './elections/transfer.ts';
+import { handleRemoved } from './membership/reconfiguration.ts';
 import type { Message } from './messages.ts';
-import { handleReadIndex, handleReadIndexReply } from './reads.ts';
-import { handleRemoved } from './reconfiguration.ts';
-import { handleAppendReply, handleHeartbeatReply, serveReader } from './replication.ts';
-import { mayTakeOver } from './transfer.ts';
+import { leaderIsAlive } from './reads/lease.ts';
+import { handleReadIndex, handleReadIndexReply } from './reads/reads.ts';
+import { handleAppend, handleCatchUp, handleHeartbeat } from './replication/follower.ts';
+import { handleAppendReply, handleHeartbeatReply, serveReader } from './replication/replication.ts';
+import { type Core, isAbsurd, note, send } from './state/core.ts';
 
 /** Checks a message's term (Raft §5.1), and then handles, rejects or ignores the message. */
 export function receive(core: Core, from: MemberKey, message: Message): void {

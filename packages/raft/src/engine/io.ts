@@ -10,8 +10,8 @@ import type {
   MemberKey,
   Term,
 } from '@smalti/core';
-import type { ConfigurationAt } from './log.ts';
-import type { ChangeRefusal, ConfigurationChange } from './membership.ts';
+import type { ConfigurationAt } from './log/log.ts';
+import type { ChangeRefusal, ConfigurationChange } from './membership/membership.ts';
 import type { Message } from './messages.ts';
 
 /**

@@ -1,11 +1,11 @@
 import { type Cursor, type Entry, type Index, invariant, SmaltiError } from '@smalti/core';
-import { raiseCommit } from './commit.ts';
-import { type Core, note } from './core.ts';
-import { groupTime, noteTime } from './group-time.ts';
 import type { LogShape } from './io.ts';
-import { type ConfigurationAt, EngineLog } from './log.ts';
-import { endSession } from './session-state.ts';
-import { noteLastStamp, sealJump } from './time-jumps.ts';
+import { type ConfigurationAt, EngineLog } from './log/log.ts';
+import { raiseCommit } from './replication/commit.ts';
+import { type Core, note } from './state/core.ts';
+import { endSession } from './sync-session/session-state.ts';
+import { groupTime, noteTime } from './time/group-time.ts';
+import { noteLastStamp, sealJump } from './time/time-jumps.ts';
 
 /**
  * The maximum number of messages that wait for the term and vote to reach the disk. A leader's messages never wait, so no waiting

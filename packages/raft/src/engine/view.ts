@@ -1,13 +1,13 @@
 import type { Anchor, Configuration, Cursor, Index, MemberKey, PeerId, Term } from '@smalti/core';
-import { type Core, isRemoved } from './core.ts';
-import type { Fresh } from './core-parts.ts';
-import { neededBy } from './doubt.ts';
+import { neededBy } from './elections/doubt.ts';
+import { slownessOf } from './elections/slow-leader.ts';
+import { isResponsive } from './elections/transfer.ts';
 import type { EngineRole } from './io.ts';
-import { isJoint } from './membership.ts';
-import type { Progress } from './progress.ts';
-import { mustInstall } from './session-state.ts';
-import { slownessOf } from './slow-leader.ts';
-import { isResponsive } from './transfer.ts';
+import { isJoint } from './membership/membership.ts';
+import type { Progress } from './replication/progress.ts';
+import { type Core, isRemoved } from './state/core.ts';
+import type { Fresh } from './state/substates.ts';
+import { mustInstall } from './sync-session/session-state.ts';
 
 /** A read-only view of an engine. */
 export interface EngineView {

@@ -1,5 +1,5 @@
 import { DEFAULT_BOND_LIMITS, type MemberKey, type Refusal, SmaltiError } from '@smalti/core';
-import { hasQuorum } from '../engine/quorum.ts';
+import { hasQuorum } from '../engine/state/quorum.ts';
 import type { GroupContext } from '../group/context.ts';
 import { Retry } from '../group/retry.ts';
 import type { RuntimeOptions } from '../group/runtime-options.ts';

@@ -1,6 +1,6 @@
 import { type Bond, type ClusterId, type Index, type Member, memberId, type PeerId } from '@smalti/core';
 import type { RestoreRecord } from '../api/restore-record.ts';
-import { hasQuorum } from '../engine/quorum.ts';
+import { hasQuorum } from '../engine/state/quorum.ts';
 import type { Bonds } from '../group/bonds.ts';
 import type { GroupContext } from '../group/context.ts';
 import { Retry } from '../group/retry.ts';

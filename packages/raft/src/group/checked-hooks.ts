@@ -13,7 +13,7 @@ import type { DivergedStateSaver } from '../api/checkpoints.ts';
 import type { JoinOptions } from '../api/group.ts';
 import { checkedPreparer, type ReportMistake } from '../calls/checked-preparer.ts';
 import { reasonOf } from '../catch-up/errors.ts';
-import type { MemberChange } from '../engine/membership.ts';
+import type { MemberChange } from '../engine/membership/membership.ts';
 import type { MembershipPolicy } from '../members/policy.ts';
 import type { RuntimeOptions } from './runtime-options.ts';
 

@@ -11,9 +11,9 @@ import type {
 import type { GroupMessage } from '@smalti/wire';
 import type { GroupLimits } from '../api/defaults.ts';
 import type { Platform } from '../api/options.ts';
-import type { LeadChange } from '../engine/calendar.ts';
 import type { ProposalPosition } from '../engine/io.ts';
-import type { ChangeRefusal, ConfigurationChange } from '../engine/membership.ts';
+import type { ChangeRefusal, ConfigurationChange } from '../engine/membership/membership.ts';
+import type { LeadChange } from '../engine/time/calendar.ts';
 import type { EngineView, PeerView } from '../engine/view.ts';
 
 /** This node's current view of consensus, and the requests that it can make. */

@@ -18,14 +18,14 @@ import {
   type Timer,
 } from '@smalti/core';
 import type { ClockStatus } from '../api/status.ts';
-import type { LeadChange } from '../engine/calendar.ts';
-import type { EngineOptions } from '../engine/core.ts';
-import type { Fresh } from '../engine/core-parts.ts';
 import { Engine } from '../engine/engine.ts';
 import type { Effect, EngineRole, Input, LogShape, ProposalPosition } from '../engine/io.ts';
-import { configurationOf } from '../engine/log.ts';
-import type { ChangeRefusal, ConfigurationChange } from '../engine/membership.ts';
+import { configurationOf } from '../engine/log/log.ts';
+import type { ChangeRefusal, ConfigurationChange } from '../engine/membership/membership.ts';
 import type { Message } from '../engine/messages.ts';
+import type { EngineOptions } from '../engine/state/core.ts';
+import type { Fresh } from '../engine/state/substates.ts';
+import type { LeadChange } from '../engine/time/calendar.ts';
 import { pulseIntervalMs } from '../engine/timing.ts';
 import type { EngineView, PeerView, SessionView } from '../engine/view.ts';
 import type { Consensus } from './context.ts';

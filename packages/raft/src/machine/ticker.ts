@@ -6,7 +6,7 @@ import {
   type StateMachine,
   type Timer,
 } from '@smalti/core';
-import { leadPayload } from '../engine/calendar.ts';
+import { leadPayload } from '../engine/time/calendar.ts';
 import type { GroupContext } from '../group/context.ts';
 
 /** The minimum interval between tick entries, in milliseconds. It does not apply to a tick that a read is waiting for. */

@@ -1,6 +1,6 @@
 import { type Bond, type Entry, type GroupLog, type MemberKey, memberId, type Term } from '@smalti/core';
 import type { Greeting, Mark } from '@smalti/wire';
-import { isVoter, votersOf } from '../engine/quorum.ts';
+import { isVoter, votersOf } from '../engine/state/quorum.ts';
 import { type Bonds, keyOfBond } from '../group/bonds.ts';
 import type { GroupContext } from '../group/context.ts';
 import type { Driver } from '../group/driver.ts';

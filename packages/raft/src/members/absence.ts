@@ -1,5 +1,5 @@
 import { type Configuration, keyOf, type Member, type MemberKey } from '@smalti/core';
-import { hasQuorum } from '../engine/quorum.ts';
+import { hasQuorum } from '../engine/state/quorum.ts';
 
 /** Describes the missing voters if too few voters are present for a quorum; otherwise returns null. */
 export function absenceIn(configuration: Configuration, isThere: (key: MemberKey) => boolean): string | null {

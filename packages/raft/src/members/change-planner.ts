@@ -14,8 +14,8 @@ import {
   type ConfigurationChange,
   type MemberChange,
   targetOf,
-} from '../engine/membership.ts';
-import { hasQuorum, isVoter } from '../engine/quorum.ts';
+} from '../engine/membership/membership.ts';
+import { hasQuorum, isVoter } from '../engine/state/quorum.ts';
 import type { EngineView } from '../engine/view.ts';
 import type { GroupContext } from '../group/context.ts';
 import { Retry } from '../group/retry.ts';

@@ -1,7 +1,7 @@
 import { type Index, keyOf, type MemberKey, membersOf, SmaltiError } from '@smalti/core';
 import { DEFAULT_TIMEOUT_MS } from '../api/defaults.ts';
 import { callError } from '../api/errors.ts';
-import { hasQuorum, isObserver, isVoter, votersOf } from '../engine/quorum.ts';
+import { hasQuorum, isObserver, isVoter, votersOf } from '../engine/state/quorum.ts';
 import { closeLimitMs, closeStallMs, voterCloseStallMs } from '../engine/timing.ts';
 import type { GroupContext } from '../group/context.ts';
 import { Retry } from '../group/retry.ts';

@@ -1,6 +1,6 @@
 import { DecodeError, isAddress, memberKey, type Preference, toIncarnation, toPeerId } from '@smalti/core';
 import type * as wire from '@smalti/wire';
-import type { MemberChange } from '../engine/membership.ts';
+import type { MemberChange } from '../engine/membership/membership.ts';
 
 const KINDS = ['add', 'promote', 'demote', 'remove'] as const;
 const PREFERENCES: readonly Preference[] = ['normal', 'reluctant', 'observer'];

@@ -1,7 +1,7 @@
 import { type Bond, type MemberKey, memberId, type PeerId, SmaltiError } from '@smalti/core';
 import type { Memory } from '@smalti/wire';
 import type { FreeMemory, GroupMemory, MemoryUse } from '../api/memory.ts';
-import { isVoter, votersOf } from '../engine/quorum.ts';
+import { isVoter, votersOf } from '../engine/state/quorum.ts';
 import { type Bonds, keyOfBond } from '../group/bonds.ts';
 import type { GroupContext } from '../group/context.ts';
 import type { PeerWire } from '../group/peer-wire.ts';

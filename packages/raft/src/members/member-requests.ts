@@ -14,7 +14,7 @@ import { DEFAULT_TIMEOUT_MS } from '../api/defaults.ts';
 import { because } from '../api/errors.ts';
 import type { CallOptions } from '../api/options.ts';
 import { waitFor } from '../api/wait-for.ts';
-import { type ChangeRefusal, isNamed, type MemberChange } from '../engine/membership.ts';
+import { type ChangeRefusal, isNamed, type MemberChange } from '../engine/membership/membership.ts';
 import type { GroupContext } from '../group/context.ts';
 import { Retry } from '../group/retry.ts';
 import type { RuntimeOptions } from '../group/runtime-options.ts';

@@ -17,7 +17,7 @@ import { MAX_MEMBER_CHANGES } from '@smalti/wire';
 import type { CallOptions } from '../api/options.ts';
 import type { Order, OrderOptions } from '../api/orders.ts';
 import { checkCallOptions } from '../api/wait-for.ts';
-import type { MemberChange } from '../engine/membership.ts';
+import type { MemberChange } from '../engine/membership/membership.ts';
 import type { GroupContext } from '../group/context.ts';
 import type { MemberRequests } from './member-requests.ts';
 import { type AuditCallback, describeChanges, runAudited } from './run-audited.ts';

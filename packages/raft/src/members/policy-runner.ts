@@ -1,6 +1,6 @@
 import { type Index, keyOf, type MemberKey, memberId, membersOf, type Timer } from '@smalti/core';
-import type { ChangeRefusal, MemberChange } from '../engine/membership.ts';
-import { isVoter } from '../engine/quorum.ts';
+import type { ChangeRefusal, MemberChange } from '../engine/membership/membership.ts';
+import { isVoter } from '../engine/state/quorum.ts';
 import type { EngineView, PeerView } from '../engine/view.ts';
 import type { GroupContext } from '../group/context.ts';
 import type { MembershipPolicy, MemberView } from './policy.ts';

@@ -1,5 +1,5 @@
 import { type Configuration, keyOf, type Member, type MemberKey, SmaltiError } from '@smalti/core';
-import type { MemberChange } from '../engine/membership.ts';
+import type { MemberChange } from '../engine/membership/membership.ts';
 
 /** A leader's view of one member. */
 export interface MemberView {

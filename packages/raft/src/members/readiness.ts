@@ -1,5 +1,5 @@
 import { keyOf, memberId } from '@smalti/core';
-import { isVoter, votersOf } from '../engine/quorum.ts';
+import { isVoter, votersOf } from '../engine/state/quorum.ts';
 import type { GroupContext } from '../group/context.ts';
 import type { RuntimeOptions } from '../group/runtime-options.ts';
 import type { MemberRequests } from './member-requests.ts';

@@ -1,6 +1,6 @@
 import { memberKey, type SmaltiError } from '@smalti/core';
 import type { Order } from '../api/orders.ts';
-import type { MemberChange } from '../engine/membership.ts';
+import type { MemberChange } from '../engine/membership/membership.ts';
 
 /** The audit callback for administrative operations on this node, or null. */
 export type AuditCallback = ((order: Order) => void) | null;

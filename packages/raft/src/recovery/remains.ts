@@ -19,7 +19,7 @@ import {
   showCursor,
   type Term,
 } from '@smalti/core';
-import { configurationOf } from '../engine/log.ts';
+import { configurationOf } from '../engine/log/log.ts';
 import { openGenesisEntry } from '../founding/bootstrap.ts';
 import { settled } from '../group/settled.ts';
 import { type GroupStores, partsBelow } from './group-stores.ts';

@@ -1,5 +1,5 @@
 import type { Index } from '@smalti/core';
-import type { Fresh } from '../engine/core-parts.ts';
+import type { Fresh } from '../engine/state/substates.ts';
 
 /** The maximum number of staleness bounds that are kept while their log index has not been applied yet. */
 const MAX_PENDING_BOUNDS = 128;

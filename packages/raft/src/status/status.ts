@@ -13,7 +13,7 @@ import { distrusted } from '../api/errors.ts';
 import type { MemoryUse } from '../api/memory.ts';
 import type { MachineFailureStatus } from '../api/skips.ts';
 import type { GroupStatus, MemberStatus } from '../api/status.ts';
-import { isVoter } from '../engine/quorum.ts';
+import { isVoter } from '../engine/state/quorum.ts';
 import type { EngineView } from '../engine/view.ts';
 import type { GroupComponents } from '../group/components.ts';
 

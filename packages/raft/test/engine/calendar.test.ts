@@ -1,9 +1,9 @@
 import type { Term } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
-import { leadChangeIn, leadIn, leadPayload } from '../../src/engine/calendar.ts';
 import type { Effect } from '../../src/engine/io.ts';
 import type { Message } from '../../src/engine/messages.ts';
-import { jumpIn } from '../../src/engine/time-jumps.ts';
+import { leadChangeIn, leadIn, leadPayload } from '../../src/engine/time/calendar.ts';
+import { jumpIn } from '../../src/engine/time/time-jumps.ts';
 import { Bench, type BenchOptions, to } from './support/bench.ts';
 import { key } from './support/members.ts';
 

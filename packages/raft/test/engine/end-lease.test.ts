@@ -1,7 +1,7 @@
 import type { Term } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
-import { newCore } from '../../src/engine/core.ts';
-import { endLease, holdsLease, renewLease } from '../../src/engine/lease.ts';
+import { endLease, holdsLease, renewLease } from '../../src/engine/reads/lease.ts';
+import { newCore } from '../../src/engine/state/core.ts';
 import { configuration, hardState, key, logOf, optionsOf, shapeOf } from './support/members.ts';
 
 describe('the lease of a leader', () => {

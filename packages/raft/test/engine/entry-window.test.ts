@@ -1,8 +1,8 @@
 import { type Entry, EntryKind, type Index, type Term } from '@smalti/core';
 import { SimRandom } from '@smalti/simulator';
 import { expect, it } from 'vitest';
-import { EntryWindow, entryMemoryBytes } from '../../src/engine/entry-window.ts';
-import { FrameQueue } from '../../src/engine/frame-queue.ts';
+import { EntryWindow, entryMemoryBytes } from '../../src/engine/log/entry-window.ts';
+import { FrameQueue } from '../../src/engine/log/frame-queue.ts';
 import { framer } from './support/members.ts';
 
 function sealed(first: number, term: number, lengths: readonly number[]): Entry[] {

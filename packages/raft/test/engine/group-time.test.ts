@@ -2,7 +2,7 @@ import { EntryKind, payloadOf, type Term } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import type { Effect } from '../../src/engine/io.ts';
 import type { Message } from '../../src/engine/messages.ts';
-import { jumpIn } from '../../src/engine/time-jumps.ts';
+import { jumpIn } from '../../src/engine/time/time-jumps.ts';
 import { ack, Bench, type BenchOptions, heartbeat, messages, persists, to } from './support/bench.ts';
 
 /** The correct wall time when the monotonic clock shows 0. */

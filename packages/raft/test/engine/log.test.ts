@@ -1,6 +1,6 @@
 import { type Index, ORIGIN } from '@smalti/core';
 import { expect, it } from 'vitest';
-import { EngineLog } from '../../src/engine/log.ts';
+import { EngineLog } from '../../src/engine/log/log.ts';
 import { entriesOf } from '../catch-up/support/engine-session.ts';
 
 it('a log keeps no pruned entries in memory', () => {

@@ -1,6 +1,6 @@
 import { keyOf, toPeerId } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
-import { targetOf } from '../../src/engine/membership.ts';
+import { targetOf } from '../../src/engine/membership/membership.ts';
 import { ack, Bench, beat, messages, to } from './support/bench.ts';
 import { Cluster } from './support/cluster.ts';
 import { configuration, key, member, TIMING } from './support/members.ts';

@@ -1,8 +1,8 @@
 import type { Configuration, Index, Term } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
-import { EngineLog } from '../../src/engine/log.ts';
-import type { MemberChange } from '../../src/engine/membership.ts';
-import { outdated } from '../../src/engine/own-request.ts';
+import { EngineLog } from '../../src/engine/log/log.ts';
+import type { MemberChange } from '../../src/engine/membership/membership.ts';
+import { outdated } from '../../src/engine/membership/own-request.ts';
 import { ack, Bench } from './support/bench.ts';
 import { configuration, key, member } from './support/members.ts';
 

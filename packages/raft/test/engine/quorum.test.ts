@@ -9,7 +9,7 @@ import {
   quorumIsLost,
   quorumValue,
   votersOf,
-} from '../../src/engine/quorum.ts';
+} from '../../src/engine/state/quorum.ts';
 import { configuration, key, namesOf } from './support/members.ts';
 import {
   committedByTrial,

@@ -40,7 +40,7 @@ export const BUGS: readonly Bug[] = [
   ...foundBy(scenario("a leader's own option does not override the stored target"), /the target was lost/, {
     'change-drops-the-extension': {
       what: 'A membership change forgets the target',
-      file: 'packages/raft/src/engine/membership.ts',
+      file: 'packages/raft/src/engine/membership/membership.ts',
       find: '  let { extension } = from;',
       replace: '  let extension = changes.length === 0 ? from.extension : undefined;',
     },

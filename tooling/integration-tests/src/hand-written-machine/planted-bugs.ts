@@ -12,7 +12,7 @@ export const BUGS: readonly Bug[] = [
       },
       'promise-taken-for-done': {
         what: 'A node goes on while the promise of installSnapshot is pending',
-        file: 'packages/core/src/machine/checked-machine.ts',
+        file: 'packages/core/src/host/checked-plugins/checked-machine.ts',
         find: 'synchronous(Reflect.apply(inner[method], inner, args), this.#names[method])',
         replace: 'Reflect.apply(inner[method], inner, args)',
       },

@@ -6,7 +6,7 @@ const HELD = 'packages/collections/src/locks/held.ts';
 const SHUTDOWN = 'packages/collections/src/waiting/shutdown.ts';
 const LOCAL_WAITERS = 'packages/collections/src/locks/waiters.ts';
 const TURN = 'packages/collections/src/transaction/turn.ts';
-const ITERATOR = 'packages/core/src/iterators/closable-iterator.ts';
+const ITERATOR = 'packages/core/src/building-blocks/closable-iterator.ts';
 const LEASES = 'packages/keyspace/src/types/locks/leases.ts';
 const WAITERS = 'packages/keyspace/src/types/locks/waiters.ts';
 const CHANGES = 'packages/keyspace/src/storage/changes/changes.ts';
@@ -126,7 +126,7 @@ export const BUGS: readonly Bug[] = [
     {
       'time-jump-ends-leases': {
         what: 'A leader does not log a jump of group time',
-        file: 'packages/raft/src/engine/time-jumps.ts',
+        file: 'packages/raft/src/engine/time/time-jumps.ts',
         find: 'if (stamp <= ceiling) return null;',
         replace: 'if (stamp <= ceiling + 3_600_000) return null;',
       },

@@ -12,10 +12,11 @@ import { marked } from './marks.ts';
  */
 const MEASURED = [
   'packages/raft/src/*',
-  'packages/core/src/client-session',
-  'packages/core/src/checkpoint',
-  'packages/core/src/steps',
-  'packages/core/src/storage/log-index',
+  'packages/core/src/building-blocks/client-session',
+  'packages/core/src/building-blocks/checkpoint',
+  'packages/core/src/building-blocks/steps',
+  'packages/core/src/building-blocks/storage/log-index',
+  'packages/core/src/formats/session-key',
   'packages/storage-wal/src',
   'packages/storage-chunks/src',
   'packages/log-replay/src',

@@ -1,6 +1,6 @@
 import { foundBy } from '../../src/bugs/bug.ts';
 
-const MAJORITY = { file: 'packages/raft/src/engine/quorum.ts', find: 'Math.floor(count / 2) + 1;' };
+const MAJORITY = { file: 'packages/raft/src/engine/state/quorum.ts', find: 'Math.floor(count / 2) + 1;' };
 const HALF = { ...MAJORITY, replace: 'Math.ceil(count / 2);' };
 const UNLOADABLE = { ...MAJORITY, replace: "0;\n}\n{\n  throw new Error('not loadable');" };
 const SLOW = {

@@ -1,8 +1,8 @@
 import type { Cursor, Entry, Index, Member, Term } from '@smalti/core';
-import type { EngineOptions } from '../../../src/engine/core.ts';
 import { Engine } from '../../../src/engine/engine.ts';
 import type { Effect, Input } from '../../../src/engine/io.ts';
 import type { Append, Message } from '../../../src/engine/messages.ts';
+import type { EngineOptions } from '../../../src/engine/state/core.ts';
 import { configuration, deepFreeze, hardState, key, logOf, member, optionsOf, shapeOf } from './members.ts';
 
 export interface BenchOptions {

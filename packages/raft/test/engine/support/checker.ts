@@ -1,8 +1,8 @@
 import { type Configuration, type Entry, type HardState, keyOf, type MemberKey } from '@smalti/core';
-import type { Fresh } from '../../../src/engine/core-parts.ts';
 import type { Effect, Input } from '../../../src/engine/io.ts';
-import { configurationOf } from '../../../src/engine/log.ts';
+import { configurationOf } from '../../../src/engine/log/log.ts';
 import type { Message } from '../../../src/engine/messages.ts';
+import type { Fresh } from '../../../src/engine/state/substates.ts';
 import { checkChange, checkInForce, wasVoter } from './configuration-checks.ts';
 import { majorityOfEach } from './quorum-oracle.ts';
 import { checkSession, checkVerified } from './session-checks.ts';

@@ -1,8 +1,8 @@
 import type { Configuration, Entry, Index, MemberKey } from '@smalti/core';
-import type { EngineOptions } from '../../../src/engine/core.ts';
 import type { Effect, Input } from '../../../src/engine/io.ts';
-import type { ChangeRefusal, MemberChange } from '../../../src/engine/membership.ts';
+import type { ChangeRefusal, MemberChange } from '../../../src/engine/membership/membership.ts';
 import type { Message } from '../../../src/engine/messages.ts';
+import type { EngineOptions } from '../../../src/engine/state/core.ts';
 import { Checker } from './checker.ts';
 import { Fetcher } from './fetcher.ts';
 import {

@@ -1,5 +1,5 @@
 import { type Configuration, type Entry, keyOf, type MemberKey } from '@smalti/core';
-import { configurationOf } from '../../../src/engine/log.ts';
+import { configurationOf } from '../../../src/engine/log/log.ts';
 import { majorityOfEach } from './quorum-oracle.ts';
 import type { TestNode } from './test-node.ts';
 import { must } from './violation.ts';

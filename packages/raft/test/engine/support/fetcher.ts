@@ -1,7 +1,7 @@
 import type { Anchor, Entry, Index } from '@smalti/core';
 import { SimRandom } from '@smalti/simulator';
 import type { Effect, Input } from '../../../src/engine/io.ts';
-import { configurationOf } from '../../../src/engine/log.ts';
+import { configurationOf } from '../../../src/engine/log/log.ts';
 import type { TestNode } from './test-node.ts';
 import { must } from './violation.ts';
 

@@ -1,5 +1,5 @@
 import { keyOf, membersOf, payloadOf } from '@smalti/core';
-import { type ChangeRefusal, isJoint, sameMembership } from '../../../src/engine/membership.ts';
+import { type ChangeRefusal, isJoint, sameMembership } from '../../../src/engine/membership/membership.ts';
 import { Cluster } from './cluster.ts';
 import { additionsOf, after, before, changesOf, type MemberCase } from './member-cases.ts';
 import { TIMING } from './members.ts';

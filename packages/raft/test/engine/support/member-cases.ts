@@ -1,5 +1,5 @@
 import type { Configuration } from '@smalti/core';
-import type { MemberChange } from '../../../src/engine/membership.ts';
+import type { MemberChange } from '../../../src/engine/membership/membership.ts';
 import { configuration, member, namesOf } from './members.ts';
 
 /** A node's role in a configuration. */

@@ -1,6 +1,6 @@
 import { keyOf, membersOf } from '@smalti/core';
 import fc from 'fast-check';
-import type { MemberChange } from '../../../src/engine/membership.ts';
+import type { MemberChange } from '../../../src/engine/membership/membership.ts';
 import { Cluster } from './cluster.ts';
 import { configuration, member, TIMING } from './members.ts';
 

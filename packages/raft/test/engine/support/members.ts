@@ -18,9 +18,9 @@ import {
   toPeerId,
 } from '@smalti/core';
 import { simHasher } from '@smalti/simulator';
-import type { EngineOptions } from '../../../src/engine/core.ts';
 import type { LogShape } from '../../../src/engine/io.ts';
-import { configurationOf } from '../../../src/engine/log.ts';
+import { configurationOf } from '../../../src/engine/log/log.ts';
+import type { EngineOptions } from '../../../src/engine/state/core.ts';
 
 /** Short timeouts keep tests with many elections fast: a heartbeat is 20 ms, an election 100 to 200 ms. */
 export const TIMING = { heartbeatMs: 20, electionMinMs: 100, electionMaxMs: 200, diskStallMs: 200 } as const;

@@ -1,7 +1,7 @@
 import type { Entry, Index, MemberKey } from '@smalti/core';
-import type { EngineOptions, Recovered } from '../../../src/engine/core.ts';
 import { Engine } from '../../../src/engine/engine.ts';
 import type { Effect, Input } from '../../../src/engine/io.ts';
+import type { EngineOptions, Recovered } from '../../../src/engine/state/core.ts';
 import type { Fetcher } from './fetcher.ts';
 import { key } from './members.ts';
 import type { TestDisk } from './test-disk.ts';

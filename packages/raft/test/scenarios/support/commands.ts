@@ -1,6 +1,6 @@
 import type { Anchor, Index, Preference } from '@smalti/core';
 import type { Input } from '../../../src/engine/io.ts';
-import type { MemberChange } from '../../../src/engine/membership.ts';
+import type { MemberChange } from '../../../src/engine/membership/membership.ts';
 import type { Message } from '../../../src/engine/messages.ts';
 import { append } from '../../engine/support/bench.ts';
 import { anchorAt, command as draft, key, member } from '../../engine/support/members.ts';

@@ -10,7 +10,7 @@ import {
   payloadOf,
 } from '@smalti/core';
 import type { Effect } from '../../../src/engine/io.ts';
-import { configurationOf } from '../../../src/engine/log.ts';
+import { configurationOf } from '../../../src/engine/log/log.ts';
 import type { Message } from '../../../src/engine/messages.ts';
 import type { SessionView } from '../../../src/engine/view.ts';
 import { nameOf } from '../../engine/support/members.ts';

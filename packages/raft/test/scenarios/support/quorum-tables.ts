@@ -1,5 +1,5 @@
 import { type Configuration, keyOf, type Member, type MemberKey } from '@smalti/core';
-import { hasQuorum, quorumIsLost, quorumValue } from '../../../src/engine/quorum.ts';
+import { hasQuorum, quorumIsLost, quorumValue } from '../../../src/engine/state/quorum.ts';
 import { configuration, key, nameOf } from '../../engine/support/members.ts';
 import { committedByTrial, outcomeByTrial, type VoteOutcome } from '../../engine/support/quorum-oracle.ts';
 import type { Command } from './script.ts';

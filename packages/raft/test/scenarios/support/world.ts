@@ -1,8 +1,8 @@
 import type { Entry, MemberKey } from '@smalti/core';
-import type { EngineOptions } from '../../../src/engine/core.ts';
 import type { Effect, Input } from '../../../src/engine/io.ts';
-import { configurationOf } from '../../../src/engine/log.ts';
+import { configurationOf } from '../../../src/engine/log/log.ts';
 import type { Message } from '../../../src/engine/messages.ts';
+import type { EngineOptions } from '../../../src/engine/state/core.ts';
 import { Checker } from '../../engine/support/checker.ts';
 import {
   configuration,

@@ -46,7 +46,7 @@ export const CATCH_UP: readonly Bug[] = [
     {
       'asked-once-where-it-joins': {
         what: 'H11: A leader does not repeat a probe that gets no reply',
-        file: 'packages/raft/src/engine/replication.ts',
+        file: 'packages/raft/src/engine/replication/replication.ts',
         find: '      else progress.asked = null;\n',
         replace: '',
       },
@@ -55,7 +55,7 @@ export const CATCH_UP: readonly Bug[] = [
   ...foundBy('packages/raft/test/engine/catch-up.test.ts', /holds elections during a session/, {
     'silent-while-syncing': {
       what: 'H11: A node starts no election during a sync session, or after one',
-      file: 'packages/raft/src/engine/election.ts',
+      file: 'packages/raft/src/engine/elections/election.ts',
       find: '  if (!mayLead || core.disk.full || diskIsStalled(core)) {',
       replace: '  if (core.sessions > 0 || !mayLead || core.disk.full || diskIsStalled(core)) {',
     },
@@ -90,12 +90,12 @@ export const CATCH_UP: readonly Bug[] = [
     {
       'keeps-whatever-comes': {
         what: "H20: A leader's entries during a session are sent and buffered without a limit",
-        file: 'packages/raft/src/engine/session.ts',
+        file: 'packages/raft/src/engine/sync-session/session.ts',
         find: '    if (kept.bytes + entryMemoryBytes(entry) > core.options.maxInflightBytes) break;\n',
         replace: '',
         also: [
           {
-            file: 'packages/raft/src/engine/replication.ts',
+            file: 'packages/raft/src/engine/replication/replication.ts',
             find: '    progress.inflightBytes < core.options.maxInflightBytes &&\n',
             replace: '',
           },
@@ -106,7 +106,7 @@ export const CATCH_UP: readonly Bug[] = [
   ...foundBy('packages/raft/test/engine/catch-up.test.ts', /refuses genuine entries of a deposed leader/, {
     'terms-not-looked-up': {
       what: "H44: A session's entries are accepted without checking the leader's term table",
-      file: 'packages/raft/src/engine/session-requests.ts',
+      file: 'packages/raft/src/engine/sync-session/session-requests.ts',
       find: '    if (term !== entry.term)\n',
       replace: '    if (entry.index <= session.end.index && term !== entry.term)\n',
       also: [

@@ -61,7 +61,7 @@ export const CHECKPOINTS: readonly Bug[] = [
     'reset-drops-the-tail': {
       what: 'H36: Resetting the log to a checkpoint drops the entries after it',
       seed: 4,
-      file: 'packages/core/src/storage/log-index.ts',
+      file: 'packages/core/src/building-blocks/storage/log-index.ts',
       find: 'const isHere = cursor.index >= this.base.index',
       replace: 'const isHere = cursor.index < 0',
     },
@@ -101,13 +101,13 @@ export const CHECKPOINTS: readonly Bug[] = [
     {
       'grafted-without-lookahead': {
         what: 'A subtree is reused although the item that ended it has changed',
-        file: 'packages/core/src/checkpoint/checkpoint-cutter.ts',
+        file: 'packages/core/src/building-blocks/checkpoint/checkpoint-cutter.ts',
         find: 'end + subtree.lookahead <= run.to',
         replace: 'end <= run.to',
       },
       'grafted-into-an-open-node': {
         what: 'A subtree is reused while a node below its level is open',
-        file: 'packages/core/src/checkpoint/tree-builder.ts',
+        file: 'packages/core/src/building-blocks/checkpoint/tree-builder.ts',
         find: 'for (let level = 0; level <= subtree.level; level++)',
         replace: 'for (let level = 1; level <= subtree.level; level++)',
       },
@@ -184,7 +184,7 @@ export const CHECKPOINTS: readonly Bug[] = [
     {
       'pruned-to-the-commit': {
         what: 'H41: The log is pruned up to the commit index',
-        file: 'packages/raft/src/engine/anchors.ts',
+        file: 'packages/raft/src/engine/sync-session/anchors.ts',
         find: '  const most = Math.min(through, core.commit, core.anchor?.at.index ?? 0) as Index;',
         replace: '  const most = core.commit;',
       },

@@ -14,14 +14,14 @@ export const CLIENT_SESSIONS: readonly Bug[] = [
     'out-of-order-accepted': {
       what: 'H7: A sequence number is accepted although lower ones are missing',
       seed: 14,
-      file: 'packages/core/src/client-session/session-table.ts',
+      file: 'packages/core/src/building-blocks/client-session/session-table.ts',
       find: '  if (sequence === session.next) return NEXT;',
       replace: '  if (sequence >= session.next) {\n    session.next = sequence;\n    return NEXT;\n  }',
     },
     'reply-of-another-number': {
       what: 'H7: The result of a command is stored under the next sequence number',
       seed: 9,
-      file: 'packages/core/src/client-session/open-session.ts',
+      file: 'packages/core/src/building-blocks/client-session/open-session.ts',
       find: '(this.next - sequence);',
       replace: '(this.next - sequence) - 1;',
     },
@@ -30,7 +30,7 @@ export const CLIENT_SESSIONS: readonly Bug[] = [
     'copies-applied': {
       what: 'H7: A sequence number that was already applied is applied again',
       seed: 9,
-      file: 'packages/core/src/client-session/session-table.ts',
+      file: 'packages/core/src/building-blocks/client-session/session-table.ts',
       find: '  if (sequence === session.next) return NEXT;',
       replace: '  if (sequence <= session.next) return NEXT;',
     },
@@ -47,7 +47,7 @@ export const CLIENT_SESSIONS: readonly Bug[] = [
     'forgets-by-the-local-clock': {
       what: 'H18: A replica expires a session by its own clock',
       seed: 9,
-      file: 'packages/core/src/client-session/session-table.ts',
+      file: 'packages/core/src/building-blocks/client-session/session-table.ts',
       find: '      if (this.#time - idle.used <= SESSION_IDLE_MS) return;',
       replace: '      if ((globalThis.sweeps = (globalThis.sweeps ?? 0) + 1) % 50 > 0) return;',
     },
@@ -90,7 +90,7 @@ export const CLIENT_SESSIONS: readonly Bug[] = [
     {
       'forgotten-begins-again': {
         what: 'H7: An expired session is reopened by a late copy of its first command',
-        file: 'packages/core/src/client-session/session-table.ts',
+        file: 'packages/core/src/building-blocks/client-session/session-table.ts',
         find: '    this.#floor = Math.max(this.#floor, session.openedAt);\n',
         replace: '',
       },

@@ -7,13 +7,13 @@ export const ELECTIONS: readonly Bug[] = [
     'vote-not-persisted': {
       what: 'H5: A vote is sent before it is on disk',
       seed: 63,
-      file: 'packages/raft/src/engine/election.ts',
+      file: 'packages/raft/src/engine/elections/election.ts',
       find: '      core.vote = from;\n      core.disk.hardDirty = true;',
       replace: '      core.vote = from;',
     },
     'own-vote-not-persisted': {
       what: 'H5: A candidate asks for votes before its own is on disk',
-      file: 'packages/raft/src/engine/election.ts',
+      file: 'packages/raft/src/engine/elections/election.ts',
       find: '  core.vote = core.options.self;\n  core.disk.hardDirty = true;',
       replace: '  core.vote = core.options.self;',
     },
@@ -28,7 +28,7 @@ export const ELECTIONS: readonly Bug[] = [
     'restart-forgets-vote': {
       what: 'H5: A start forgets the vote of the previous process',
       seed: 2,
-      file: 'packages/raft/src/engine/core.ts',
+      file: 'packages/raft/src/engine/state/core.ts',
       find: '    vote: hardState.vote,',
       replace: '    vote: null,',
     },
@@ -37,7 +37,7 @@ export const ELECTIONS: readonly Bug[] = [
     'quorum-of-the-reachable': {
       what: 'H2: A candidate wins with a majority of the nodes that it reaches',
       seed: 4,
-      file: 'packages/raft/src/engine/election.ts',
+      file: 'packages/raft/src/engine/elections/election.ts',
       find: '  if (hasQuorum(configuration, sure) || neededBy(core).every(any)) {',
       replace:
         "  const granted = [...core.votes.values()].filter((vote) => vote === 'granted').length;\n  if (2 * granted > core.bonded.size + 1 || neededBy(core).every(any)) {",
@@ -45,7 +45,7 @@ export const ELECTIONS: readonly Bug[] = [
     'half-is-enough': {
       what: 'H3: A quorum is half of the voters, rounded down',
       seed: 4,
-      file: 'packages/raft/src/engine/quorum.ts',
+      file: 'packages/raft/src/engine/state/quorum.ts',
       find: '  return Math.floor(count / 2) + 1;',
       replace: '  return Math.floor(count / 2);',
     },
@@ -54,7 +54,7 @@ export const ELECTIONS: readonly Bug[] = [
     'directory-not-locked': {
       what: 'H35: A store opens a directory without taking its lock',
       seed: 4,
-      file: 'packages/core/src/steps/open-store.ts',
+      file: 'packages/core/src/building-blocks/steps/open-store.ts',
       find: '    return yield* lock(disk, LOCK_FILE);',
       replace: "    return { release: (done) => disk.list('', () => done(null)) };",
     },
@@ -72,7 +72,7 @@ export const ELECTIONS: readonly Bug[] = [
     'copy-is-never-told': {
       what: 'H35: A node with a copy of a directory in use is refused only in handshakes, which it cannot authenticate',
       seed: 4,
-      file: 'packages/core/src/transport/bonding/bond-table.ts',
+      file: 'packages/core/src/building-blocks/transport/bonding/bond-table.ts',
       find: 'this.#doubles.get(bond)?.get(peer.boot)?.() !== true',
       replace: 'this.#doubles.get(bond)?.get(peer.boot)?.() !== null',
     },
@@ -92,7 +92,7 @@ export const ELECTIONS: readonly Bug[] = [
     {
       'slow-leader-stays': {
         what: 'H29: A leader compares its slow disk with the time at which it looks at the acknowledgements, so no follower seems faster',
-        file: 'packages/raft/src/engine/slow-leader.ts',
+        file: 'packages/raft/src/engine/elections/slow-leader.ts',
         find: 'if (ackMs * MIN_SPEEDUP <= tookMs)',
         replace: 'if (Math.max(ackMs, now - write.at) * MIN_SPEEDUP <= tookMs)',
       },
@@ -104,7 +104,7 @@ export const ELECTIONS: readonly Bug[] = [
     {
       'votes-twice': {
         what: 'H3: A node votes for every candidate',
-        file: 'packages/raft/src/engine/election.ts',
+        file: 'packages/raft/src/engine/elections/election.ts',
         find: 'const free = core.vote === from || (core.vote === null && core.leader === null);',
         replace: 'const free = true;',
       },
@@ -113,13 +113,13 @@ export const ELECTIONS: readonly Bug[] = [
   ...foundBy('packages/raft/test/engine/election.test.ts', /refuse candidates whose log is behind/, {
     'votes-for-anybody': {
       what: "Raft §5.4.1: A vote ignores whether the candidate's log is up to date",
-      file: 'packages/raft/src/engine/election.ts',
+      file: 'packages/raft/src/engine/elections/election.ts',
       find: '  return last.term > ours.term || (last.term === ours.term && last.index >= ours.index);',
       replace: '  return last.term >= 0 && ours.term >= 0;',
     },
     'votes-by-length': {
       what: 'Raft §5.4.1: The longer log wins, whatever its last term',
-      file: 'packages/raft/src/engine/election.ts',
+      file: 'packages/raft/src/engine/elections/election.ts',
       find: '  return last.term > ours.term || (last.term === ours.term && last.index >= ours.index);',
       replace: '  return last.index >= ours.index;',
     },
@@ -127,7 +127,7 @@ export const ELECTIONS: readonly Bug[] = [
   ...foundBy('packages/raft/test/engine/doubt.test.ts', /one damaged tail with the other holder down/, {
     'doubt-is-forgotten': {
       what: 'H42: The vote of a node that may have lost entries counts like any other',
-      file: 'packages/raft/src/engine/election.ts',
+      file: 'packages/raft/src/engine/elections/election.ts',
       find: "message.granted ? (message.doubtful ? 'doubtful' : 'granted') : 'refused'",
       replace: "message.granted ? 'granted' : 'refused'",
     },
@@ -158,7 +158,7 @@ export const ELECTIONS: readonly Bug[] = [
     {
       'votes-without-its-past': {
         what: 'H48: A node whose directory was rolled back votes as if it had lost nothing',
-        file: 'packages/raft/src/engine/distrust.ts',
+        file: 'packages/raft/src/engine/elections/rollback.ts',
         find: '    core.doubt = true;',
         replace: '    core.doubt = false;',
       },

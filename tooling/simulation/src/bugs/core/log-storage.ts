@@ -7,7 +7,7 @@ export const LOG_STORAGE: readonly Bug[] = [
     'done-before-sync': {
       what: 'H23: A write completes before it was synced',
       seed: 4,
-      file: 'packages/core/src/steps/disk-steps.ts',
+      file: 'packages/core/src/building-blocks/steps/disk-steps.ts',
       find: '  return call((done) => file.writeAndSync(offset, bytes, done));',
       replace: '  return call((done) => file.writeAt(offset, bytes, done));',
     },

@@ -7,7 +7,7 @@ export const MEMBERS: readonly Bug[] = [
     'learners-commit': {
       what: 'H4: Learners are counted for commits',
       seed: 4,
-      file: 'packages/raft/src/engine/commit.ts',
+      file: 'packages/raft/src/engine/replication/commit.ts',
       find: 'quorumIndex(core.log.configuration, matchOf)',
       replace:
         'quorumIndex({ ...core.log.configuration, voters: [...core.log.configuration.voters, ...core.log.configuration.learners] }, matchOf)',
@@ -17,14 +17,14 @@ export const MEMBERS: readonly Bug[] = [
     'change-before-own-commit': {
       what: 'Raft §6: A leader changes the members before it has committed anything of its own term',
       seed: 4,
-      file: 'packages/raft/src/engine/reconfiguration.ts',
+      file: 'packages/raft/src/engine/membership/reconfiguration.ts',
       find: '  if (core.commit < core.termStart) {',
       replace: '  if (core.termStart < 0) {',
     },
     'voters-without-a-joint-step': {
       what: 'Raft §6: Any change of voters is made in one step',
       seed: 4,
-      file: 'packages/raft/src/engine/membership.ts',
+      file: 'packages/raft/src/engine/membership/membership.ts',
       find: '  return sameVoters(from, target) ? target : { ...target, outgoing: from.voters };',
       replace: '  return sameVoters(from, target) ? target : { ...target, outgoing: [] };',
     },
@@ -33,7 +33,7 @@ export const MEMBERS: readonly Bug[] = [
     'joint-for-ever': {
       what: 'Raft §6: A joint configuration is never left',
       seed: 4,
-      file: 'packages/raft/src/engine/reconfiguration.ts',
+      file: 'packages/raft/src/engine/membership/reconfiguration.ts',
       find: '    appendConfiguration(core, leaving(configuration));\n    return;',
       replace: '    return;',
     },
@@ -42,7 +42,7 @@ export const MEMBERS: readonly Bug[] = [
     'cut-change-stays-in-force': {
       what: 'Raft §6: A change that was truncated from the log stays in force',
       seed: 4,
-      file: 'packages/core/src/storage/log-index.ts',
+      file: 'packages/core/src/building-blocks/storage/log-index.ts',
       find: 'filter((brought) => brought.index < from)',
       replace: 'filter((brought) => brought.index <= this.last.index)',
     },
@@ -51,7 +51,7 @@ export const MEMBERS: readonly Bug[] = [
     'removed-are-not-told': {
       what: 'H33: A node that was removed is not notified',
       seed: 4,
-      file: 'packages/raft/src/engine/reconfiguration.ts',
+      file: 'packages/raft/src/engine/membership/reconfiguration.ts',
       find: "  send(core, to, { type: 'removed', term: core.term, at: core.log.configurationIndex });",
       replace:
         "  if (core.round < 0) send(core, to, { type: 'removed', term: core.term, at: core.log.configurationIndex });",
@@ -70,7 +70,7 @@ export const MEMBERS: readonly Bug[] = [
     {
       'commit-by-the-new-voters': {
         what: 'H4: During a change of voters, the new voters alone commit',
-        file: 'packages/raft/src/engine/commit.ts',
+        file: 'packages/raft/src/engine/replication/commit.ts',
         find: 'quorumIndex(core.log.configuration, matchOf)',
         replace: 'quorumIndex({ ...core.log.configuration, outgoing: [] }, matchOf)',
       },
@@ -79,7 +79,7 @@ export const MEMBERS: readonly Bug[] = [
   ...foundBy('packages/raft/test/scenarios/scenarios.test.ts', /confchange-add-one\.txt/, {
     'commit-by-the-old-voters': {
       what: 'H4: A change takes effect only when it is committed: until then the old voters commit',
-      file: 'packages/raft/src/engine/commit.ts',
+      file: 'packages/raft/src/engine/replication/commit.ts',
       find: 'quorumIndex(core.log.configuration, matchOf)',
       replace: 'quorumIndex((core.log.since(core.commit)[0] ?? core.log).configuration, matchOf)',
     },
@@ -90,7 +90,7 @@ export const MEMBERS: readonly Bug[] = [
     {
       'elected-by-the-new-voters': {
         what: 'H4: During a change of voters, the new voters alone elect',
-        file: 'packages/raft/src/engine/election.ts',
+        file: 'packages/raft/src/engine/elections/election.ts',
         find: '  if (hasQuorum(configuration, sure) || neededBy(core).every(any)) {',
         replace: '  if (hasQuorum({ ...configuration, outgoing: [] }, sure) || neededBy(core).every(any)) {',
       },
@@ -99,7 +99,7 @@ export const MEMBERS: readonly Bug[] = [
   ...foundBy('packages/raft/test/scenarios/scenarios.test.ts', /confchange-joint-crash\.txt/, {
     'elected-by-the-old-voters': {
       what: 'H4: During a change of voters, the old voters alone elect',
-      file: 'packages/raft/src/engine/election.ts',
+      file: 'packages/raft/src/engine/elections/election.ts',
       find: '  if (hasQuorum(configuration, sure) || neededBy(core).every(any)) {',
       replace:
         '  const old = { ...configuration, voters: configuration.outgoing, outgoing: [] };\n  if (hasQuorum(old.voters.length > 0 ? old : configuration, sure) || neededBy(core).every(any)) {',
@@ -111,7 +111,7 @@ export const MEMBERS: readonly Bug[] = [
     {
       'learners-campaign': {
         what: 'H4: Learners hold elections too',
-        file: 'packages/raft/src/engine/core.ts',
+        file: 'packages/raft/src/engine/state/core.ts',
         find: '.some(({ configuration }) => isVoter(configuration, core.options.self));',
         replace:
           '.some(({ configuration: { voters, outgoing, learners } }) => isVoter({ voters: [...voters, ...learners], outgoing, learners }, core.options.self));',
@@ -121,7 +121,7 @@ export const MEMBERS: readonly Bug[] = [
   ...foundBy('packages/raft/test/engine/commit.test.ts', /does not count a leader that no longer votes/, {
     'leader-counts-itself': {
       what: 'Raft §6: A leader counts itself although it is no longer a voter',
-      file: 'packages/raft/src/engine/commit.ts',
+      file: 'packages/raft/src/engine/replication/commit.ts',
       find: 'quorumIndex(core.log.configuration, matchOf)',
       replace:
         "quorumIndex({ ...core.log.configuration, voters: [...core.log.configuration.voters.filter((member) => member.id !== self.split('@')[0]), { id: self.split('@')[0], incarnation: self.split('@')[1] } as never] }, matchOf)",
@@ -130,7 +130,7 @@ export const MEMBERS: readonly Bug[] = [
   ...foundBy('packages/raft/test/scenarios/scenarios.test.ts', /confchange-add-two-auto\.txt/, {
     'two-changes-at-once': {
       what: 'Raft §6: A change begins while another is in progress',
-      file: 'packages/raft/src/engine/reconfiguration.ts',
+      file: 'packages/raft/src/engine/membership/reconfiguration.ts',
       find: '  if (isJoint(configuration) || configurationIndex > core.commit) {',
       replace: '  if (configurationIndex < 0) {',
     },
@@ -138,7 +138,7 @@ export const MEMBERS: readonly Bug[] = [
   ...foundBy('packages/raft/test/scenarios/scenarios.test.ts', /confchange-leader-returns\.txt/, {
     'settled-for-good': {
       what: 'Raft §6: A leader that returns to a joint configuration mistakes it for the one that it had left',
-      file: 'packages/raft/src/engine/election.ts',
+      file: 'packages/raft/src/engine/elections/election.ts',
       find: '  core.settled = 0 as Index;\n',
       replace: '',
     },
@@ -149,7 +149,7 @@ export const MEMBERS: readonly Bug[] = [
     {
       'joins-by-an-old-request': {
         what: 'H53: A node is added whenever its join request arrives, even if it was removed since it asked',
-        file: 'packages/raft/src/engine/reconfiguration.ts',
+        file: 'packages/raft/src/engine/membership/reconfiguration.ts',
         find: '  const late = asOf === undefined ? null : lateFor(core, changes, asOf);',
         replace: '  const late = asOf === undefined || asOf >= 0 ? null : lateFor(core, changes, asOf);',
       },
@@ -161,7 +161,7 @@ export const MEMBERS: readonly Bug[] = [
     {
       'removed-before-it-knew': {
         what: 'H53: A node that was removed while it caught up asks to be added again',
-        file: 'packages/raft/src/engine/own-request.ts',
+        file: 'packages/raft/src/engine/membership/own-request.ts',
         find: '  if (log.everNamed(key, at)) {',
         replace: '  if (asOf < 0) {',
       },

@@ -12,7 +12,7 @@ export const PAGING: readonly Bug[] = [
   ...bySeeds(/^a view keeps its chunks:/, {
     'view-without-lease': {
       what: 'A view does not lease its checkpoint',
-      file: 'packages/core/src/paging/checkpoint-views.ts',
+      file: 'packages/core/src/host/paging/checkpoint-views.ts',
       find: '    this.#lease(this.root);',
       replace: '',
     },

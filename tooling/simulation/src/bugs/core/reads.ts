@@ -41,7 +41,7 @@ export const READS: readonly Bug[] = [
     'age-from-the-answer': {
       what: 'H34: A follower counts the age of its state from the reply, not from its request',
       seed: 3,
-      file: 'packages/raft/src/engine/reads.ts',
+      file: 'packages/raft/src/engine/reads/reads.ts',
       find: '  noteFresh(core, asked, message.index);\n',
       replace: '  noteFresh(core, core.now, message.index);\n',
     },
@@ -49,7 +49,7 @@ export const READS: readonly Bug[] = [
   ...foundBy('packages/raft/test/engine/reads.test.ts', /are not answered by a leader that is cut off/, {
     'read-unconfirmed': {
       what: 'H9: A leader answers strong reads without asking whether it still leads',
-      file: 'packages/raft/src/engine/reads.ts',
+      file: 'packages/raft/src/engine/reads/reads.ts',
       find: '  if (!hasQuorum(core.log.configuration, answered)) return;\n',
       replace: '  if (!hasQuorum(core.log.configuration, () => answered(self))) return;\n',
     },
@@ -57,7 +57,7 @@ export const READS: readonly Bug[] = [
   ...foundBy('packages/raft/test/engine/reads.test.ts', /are not confirmed by an answer to an older round/, {
     'read-by-an-old-round': {
       what: 'H9: Rounds of heartbeats that began up to a second before the read confirm it',
-      file: 'packages/raft/src/engine/reads.ts',
+      file: 'packages/raft/src/engine/reads/reads.ts',
       find: '    round: core.round + 1,',
       replace: '    round: core.round - 8,',
     },
@@ -68,7 +68,7 @@ export const READS: readonly Bug[] = [
     {
       'read-before-own-commit': {
         what: 'H9: A new leader answers before it knows the commit index',
-        file: 'packages/raft/src/engine/reads.ts',
+        file: 'packages/raft/src/engine/reads/reads.ts',
         find: '  if (core.commit < core.termStart) return false;\n',
         replace: '',
       },
@@ -80,7 +80,7 @@ export const READS: readonly Bug[] = [
     {
       'reply-to-another-read': {
         what: 'H13: Any reply is treated as the reply to the latest request',
-        file: 'packages/raft/src/engine/reads.ts',
+        file: 'packages/raft/src/engine/reads/reads.ts',
         find: '  const asked = core.reads.remote.get(message.id);\n',
         replace:
           '  message = { ...message, id: [...core.reads.remote.keys()].at(-1) ?? message.id };\n  const asked = core.reads.remote.get(message.id);\n',
@@ -90,7 +90,7 @@ export const READS: readonly Bug[] = [
   ...foundBy('packages/raft/test/engine/reads.test.ts', /succeed at a retry if every reply takes longer/, {
     'slow-replies-starve-reads': {
       what: 'A follower gives up on each read before the reply of a slow leader arrives',
-      file: 'packages/raft/src/engine/reads.ts',
+      file: 'packages/raft/src/engine/reads/reads.ts',
       find: 'reads.isSlow ? SLOW_REPLY_TIMEOUTS : 1',
       replace: 'reads.isSlow ? SLOW_REPLY_TIMEOUTS ** 0 : 1',
     },
@@ -101,7 +101,7 @@ export const READS: readonly Bug[] = [
     {
       'time-by-one-clock': {
         what: 'H18: A leader takes group time from its own clock only',
-        file: 'packages/raft/src/engine/group-time.ts',
+        file: 'packages/raft/src/engine/time/group-time.ts',
         find: '    return reported === null ? own : (reported ?? Number.NEGATIVE_INFINITY);',
         replace: '    return reported === null ? own : own;',
       },
@@ -122,7 +122,7 @@ export const READS: readonly Bug[] = [
   ...foundBy('packages/raft/test/engine/freshness.test.ts', /is never overestimated, in any history/, {
     'age-from-the-heartbeat': {
       what: 'H34: A follower counts from the receipt of a round, which began earlier',
-      file: 'packages/raft/src/engine/freshness.ts',
+      file: 'packages/raft/src/engine/reads/freshness.ts',
       find: '    noteFresh(core, known.at, message.leaderCommit);\n',
       replace: '    noteFresh(core, core.now, message.leaderCommit);\n',
     },
@@ -133,7 +133,7 @@ export const READS: readonly Bug[] = [
     {
       'age-as-of-the-last-round': {
         what: 'H34: A leader counts from the replies to a round, not from its start',
-        file: 'packages/raft/src/engine/freshness.ts',
+        file: 'packages/raft/src/engine/reads/freshness.ts',
         find: '    noteFresh(core, next.at, next.index);\n',
         replace: '    noteFresh(core, core.now, next.index);\n',
       },
@@ -142,7 +142,7 @@ export const READS: readonly Bug[] = [
   ...foundBy('packages/raft/test/scenarios/scenarios.test.ts', /lease\.txt/, {
     'lease-too-long': {
       what: 'H9: A lease lasts for longer than voters wait',
-      file: 'packages/raft/src/engine/lease.ts',
+      file: 'packages/raft/src/engine/reads/lease.ts',
       find: '  return core.now < lease.since + core.options.leaseMs;\n',
       replace: '  return core.now < lease.since + 8 * core.options.leaseMs;\n',
     },

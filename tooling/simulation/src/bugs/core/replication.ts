@@ -7,7 +7,7 @@ export const REPLICATION: readonly Bug[] = [
     'older-term-by-counting': {
       what: 'H8: Entries of an older term are committed by counting',
       seed: 4,
-      file: 'packages/raft/src/engine/commit.ts',
+      file: 'packages/raft/src/engine/replication/commit.ts',
       find: '  if (reached < core.termStart || reached <= core.commit) return;',
       replace: '  if (reached <= core.commit) return;',
     },
@@ -16,7 +16,7 @@ export const REPLICATION: readonly Bug[] = [
     'commit-before-disk': {
       what: 'Raft §5.3: A leader counts entries that it has not written yet',
       seed: 4,
-      file: 'packages/raft/src/engine/commit.ts',
+      file: 'packages/raft/src/engine/replication/commit.ts',
       find: '  const durable = core.disk.durable;',
       replace: '  const durable = core.log.last.index;',
     },
@@ -25,7 +25,7 @@ export const REPLICATION: readonly Bug[] = [
     'ack-before-disk': {
       what: 'H23: A follower acknowledges entries that it has not written yet',
       seed: 4,
-      file: 'packages/raft/src/engine/follower.ts',
+      file: 'packages/raft/src/engine/replication/follower.ts',
       find: '  const match = Math.min(core.verified, core.disk.durable) as Index;\n  const answered',
       replace: '  const match = core.verified;\n  const answered',
     },
@@ -34,7 +34,7 @@ export const REPLICATION: readonly Bug[] = [
     'heartbeat-cuts': {
       what: "H22: A heartbeat truncates all entries beyond the leader's commit index",
       seed: 4,
-      file: 'packages/raft/src/engine/follower.ts',
+      file: 'packages/raft/src/engine/replication/follower.ts',
       find: 'export function handleHeartbeat(core: Core, from: MemberKey, message: Heartbeat): void {\n  acceptLeader(core, from, message.term, message.logEnd);\n',
       replace:
         'export function handleHeartbeat(core: Core, from: MemberKey, message: Heartbeat): void {\n  acceptLeader(core, from, message.term, message.logEnd);\n  const cut = (Math.max(core.commit, message.commit) + 1) as Index;\n  if (cut <= core.log.last.index && core.session === null) stageTruncation(core, cut);\n',
@@ -42,7 +42,7 @@ export const REPLICATION: readonly Bug[] = [
     'slabs-written-too-soon': {
       what: 'Raft §5.3: Memory that still holds entries of the window is reused',
       seed: 4,
-      file: 'packages/raft/src/engine/frame-queue.ts',
+      file: 'packages/raft/src/engine/log/frame-queue.ts',
       find: '    this.#slabsFrom += emptied * this.#slabBytes;\n',
       replace:
         '    this.#slabsFrom += emptied * this.#slabBytes;\n    this.#spare.push(...this.#slabs.slice(0, 1));\n',
@@ -73,7 +73,7 @@ export const REPLICATION: readonly Bug[] = [
     {
       'commit-unverified': {
         what: "H1: A follower applies entries up to the commit index that may be a deposed leader's",
-        file: 'packages/raft/src/engine/commit.ts',
+        file: 'packages/raft/src/engine/replication/commit.ts',
         find: '  const index = Math.min(core.matchedCommit, core.verified, core.disk.durable) as Index;',
         replace: '  const index = Math.min(core.announced, core.log.last.index, core.disk.durable) as Index;',
       },
@@ -85,19 +85,19 @@ export const REPLICATION: readonly Bug[] = [
     {
       'verified-by-the-last-leader': {
         what: 'H1: A match with the previous leader counts for the next one',
-        file: 'packages/raft/src/engine/election.ts',
+        file: 'packages/raft/src/engine/elections/election.ts',
         find: '    core.verified = Math.max(core.commit, core.log.base.index, fetched) as Index;\n',
         replace: '',
       },
       'divergent-suffix-kept': {
         what: 'H1: An entry with another term at the same index is treated as the same entry',
-        file: 'packages/raft/src/engine/follower.ts',
+        file: 'packages/raft/src/engine/replication/follower.ts',
         find: '      if (log.termAt(entry.index) === entry.term) continue;\n      stageTruncation(core, entry.index);',
         replace: '      continue;',
       },
       'no-join-check': {
         what: 'Raft §5.3: Entries are appended without checking their predecessor',
-        file: 'packages/raft/src/engine/follower.ts',
+        file: 'packages/raft/src/engine/replication/follower.ts',
         find: '  if (core.log.termAt(prev.index) === prev.term) return null;\n',
         replace: '  if (core.log.termAt(prev.index) !== undefined) return null;\n',
       },
@@ -133,7 +133,7 @@ export const REPLICATION: readonly Bug[] = [
     {
       'cut-without-proof': {
         what: 'H36: Matching entries are truncated, and fetched from the leader again',
-        file: 'packages/raft/src/engine/follower.ts',
+        file: 'packages/raft/src/engine/replication/follower.ts',
         find: '      if (log.termAt(entry.index) === entry.term) continue;\n      stageTruncation(core, entry.index);',
         replace: '      stageTruncation(core, entry.index);',
       },

@@ -2,11 +2,11 @@ import { type Bug, foundBy, type SeededRun } from '../bug.ts';
 
 const ENGINE = 'packages/raft/src/engine';
 const PERSISTENCE = `${ENGINE}/persistence.ts`;
-const FOLLOWER = `${ENGINE}/follower.ts`;
-const ELECTION = `${ENGINE}/election.ts`;
-const FRESHNESS = `${ENGINE}/freshness.ts`;
-const SESSION_REQUESTS = `${ENGINE}/session-requests.ts`;
-const SESSION_STATE = `${ENGINE}/session-state.ts`;
+const FOLLOWER = `${ENGINE}/replication/follower.ts`;
+const ELECTION = `${ENGINE}/elections/election.ts`;
+const FRESHNESS = `${ENGINE}/reads/freshness.ts`;
+const SESSION_REQUESTS = `${ENGINE}/sync-session/session-requests.ts`;
+const SESSION_STATE = `${ENGINE}/sync-session/session-state.ts`;
 
 /** The Raft package cannot depend on this one, and does not export its test support. */
 const loadSupport = (file: string) =>
@@ -62,7 +62,7 @@ export const BUGS: readonly Bug[] = [
     },
     'commit-by-a-minority': {
       what: 'H4: One voter is enough for a commit',
-      file: `${ENGINE}/quorum.ts`,
+      file: `${ENGINE}/state/quorum.ts`,
       find: 'quorumValue(configuration, matchOf)',
       replace: 'Math.max(...configuration.voters.map((voter) => matchOf(keyOf(voter))))',
       symptom: /no majority has on disk/,
@@ -72,7 +72,7 @@ export const BUGS: readonly Bug[] = [
     'read-without-a-round': {
       what: 'H9: A strong read is answered without a round of heartbeats',
       seed: 42,
-      file: `${ENGINE}/reads.ts`,
+      file: `${ENGINE}/reads/reads.ts`,
       find: 'core.reads.waiting.push({ from: core.options.self, id });',
       replace: "core.effects.push({ type: 'read-ready', id, index: core.commit, stamp: 0 });",
     },
@@ -117,7 +117,7 @@ export const BUGS: readonly Bug[] = [
     'session-trusts-its-log': {
       what: 'H1: A session treats its whole log as committed',
       seed: 4,
-      file: `${ENGINE}/session.ts`,
+      file: `${ENGINE}/sync-session/session.ts`,
       find: '  const session = core.session as Session;\n  const { entries } = message;\n',
       replace:
         '  const session = core.session as Session;\n  session.end = core.log.last;\n  const { entries } = message;\n',
@@ -230,7 +230,7 @@ export const BUGS: readonly Bug[] = [
     'older-term-is-counted': {
       what: 'H8: An entry of an older term is committed by counting',
       maxSeeds: 1,
-      file: `${ENGINE}/commit.ts`,
+      file: `${ENGINE}/replication/commit.ts`,
       find: 'reached < core.termStart || ',
       replace: '',
     },
@@ -238,7 +238,7 @@ export const BUGS: readonly Bug[] = [
   ...foundBy(scenario('lease-stories.ts', 'slowAnswers'), /misses what was committed/, {
     'lease-outlasts-the-voters': {
       what: 'H9: A lease lasts for longer than voters wait',
-      file: `${ENGINE}/lease.ts`,
+      file: `${ENGINE}/reads/lease.ts`,
       find: 'core.lease = { since,',
       replace: 'core.lease = { since: since + 150,',
     },
@@ -247,7 +247,7 @@ export const BUGS: readonly Bug[] = [
     'restart-forgets-the-lease': {
       what: 'H9: A voter forgets a lease when it restarts',
       seed: 2,
-      file: `${ENGINE}/core.ts`,
+      file: `${ENGINE}/state/core.ts`,
       find: 'options.leaseMs > 0 ? now : Number.NEGATIVE_INFINITY',
       replace: 'Number.NEGATIVE_INFINITY',
     },
@@ -255,7 +255,7 @@ export const BUGS: readonly Bug[] = [
   ...foundBy('packages/raft/test/engine/doubt.test.ts', /recovers them from the most complete learner/, {
     'no-learner-stands-in': {
       what: 'H42: No learner leads in place of a sole voter that has lost entries',
-      file: `${ENGINE}/doubt.ts`,
+      file: `${ENGINE}/elections/doubt.ts`,
       find: 'rejectedPreVoteAt > leaderContactAt',
       replace: 'false',
     },

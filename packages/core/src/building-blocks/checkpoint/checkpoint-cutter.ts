@@ -1,0 +1,239 @@
+import { invariant } from '../../errors/invariant.ts';
+import type { Hasher } from '../../ports/hasher.ts';
+import { checkFormat, encodeFormat } from './format.ts';
+import { type ItemSource, itemsOf } from './item-source.ts';
+import type { Subtree } from './outline.ts';
+import type { PartMemory } from './part-memory.ts';
+import { nameNewPart } from './part-name.ts';
+import { type CheckpointHeader, type CheckpointRoot, encodeRoot, type Section } from './root.ts';
+import type { CutPart } from './split-item.ts';
+import { TreeBuilder } from './tree-builder.ts';
+import { SpanComparison, type SpanPositions, type StoredBase, type UnchangedRun } from './unchanged.ts';
+
+/** The number of bytes charged to a step's budget for comparing one span of items, and for visiting one node of the previous Merkle tree. */
+const SPAN_COST = 16;
+const NODE_COST = 64;
+
+/**
+ * The metadata that a `CheckpointCutter` retains about its checkpoint, so that the next checkpoint can be incremental. The metadata
+ * includes none of the state's data.
+ */
+export interface CheckpointBase {
+  /** The checkpoint format and the state machine version. Chunks are reused only if both are the same as for the earlier checkpoint. */
+  readonly encoding: string;
+  readonly sections: ReadonlyMap<string, { readonly top: Subtree; readonly positions: SpanPositions }>;
+}
+
+/** A section that is being split into chunks. */
+interface OpenSection {
+  readonly source: ItemSource;
+  readonly builder: TreeBuilder;
+  /** The runs of unchanged items that the cutter has not passed yet, in reverse order: the next run is at the end. */
+  readonly runs: UnchangedRun[];
+}
+
+/** The input of a {@link CheckpointCutter}. */
+export interface CheckpointParts {
+  readonly header: CheckpointHeader;
+  /** The items of each section, by section name. They must not change until the cutter has finished. */
+  readonly sections: ReadonlyMap<string, ItemSource>;
+  readonly hasher: Hasher;
+  /** Allocates the bytes of chunks. By default each chunk gets its own buffer. */
+  readonly memory?: PartMemory;
+  /**
+   * The `base` of an earlier cutter. With a base, the cutter neither reads nor returns subtrees whose items are unchanged according to
+   * the sources' `spans`. The caller must therefore still have the chunks of those subtrees. The resulting root is the same as without a
+   * base.
+   */
+  readonly base?: CheckpointBase | null;
+  /**
+   * By default, a source whose spans come from a `CheckpointView` has that view as its base, if the formats are equal. Set this to true
+   * to read those items too.
+   */
+  readonly ignoresViews?: boolean;
+}
+
+/** A finished checkpoint. */
+export interface CutCheckpoint {
+  readonly root: CheckpointRoot;
+  /** The hash of the root, which identifies the whole state. */
+  readonly name: CutPart['name'];
+  /** The total size of all chunks, including the root, as recorded in the manifest. */
+  readonly bytes: number;
+}
+
+/**
+ * Splits a state snapshot incrementally into a Merkle tree of chunks, using content-defined chunking. The output depends only on the header
+ * and the items, never on the step sizes. The cutter does no I/O, and holds only the inner nodes and one leaf: the caller stores the chunks.
+ *
+ * @example
+ * ```ts
+ * import type { CheckpointCutter, CutPart } from '@smalti/core';
+ *
+ * declare function put(parts: readonly CutPart[]): Promise<void>;
+ * async function cut(cutter: CheckpointCutter): Promise<void> {
+ *   while (cutter.result === null) await put(cutter.step(64 * 1024));
+ * }
+ * ```
+ */
+export class CheckpointCutter {
+  readonly #deps: CheckpointParts;
+  readonly #work: Generator<void, CutCheckpoint>;
+  #out: CutPart[] = [];
+  #done = 0;
+  #reused = 0;
+  /** The bytes that the current step may still process. */
+  #left = 0;
+  #base: CheckpointBase | null = null;
+  #result: CutCheckpoint | null = null;
+  #viewTime: number | null = null;
+
+  /** @throws RangeError if the format is unknown or invalid. */
+  constructor(deps: CheckpointParts) {
+    checkFormat(deps.header.format);
+    this.#deps = deps;
+    this.#work = this.#cut();
+  }
+
+  /** The finished checkpoint, or null while items remain. */
+  get result(): CutCheckpoint | null {
+    return this.#result;
+  }
+
+  /** The bytes processed so far: inline items, plus the chunks of split items. */
+  get done(): number {
+    return this.#done;
+  }
+
+  /** The size of the subtrees that were reused from the earlier checkpoint (`base`) so far, in bytes. */
+  get reused(): number {
+    return this.#reused;
+  }
+
+  /** The metadata that lets a later cutter build its checkpoint incrementally, or null while items remain. */
+  get base(): CheckpointBase | null {
+    return this.#base;
+  }
+
+  /** The group time of the checkpoint whose view has served as a base, or null if none has. */
+  get viewTime(): number | null {
+    return this.#viewTime;
+  }
+
+  /**
+   * Processes about `bytes` more bytes, overshooting by at most one item or chunk. Returns the completed chunks, children before parents and the
+   * root last. A chunk may be returned again if the same bytes occur in several places. After an error the cutter is unusable.
+   *
+   * @throws InvariantError if the items are not in canonical order.
+   * @throws RangeError if an item or the root exceeds its size limit. Errors of the item source are passed on.
+   */
+  step(bytes: number): readonly CutPart[] {
+    invariant(bytes > 0, 'a step has some bytes');
+    if (this.#result !== null) return [];
+    this.#left = bytes;
+    const { value, done: ended } = this.#work.next();
+    if (ended === true) {
+      invariant(value !== undefined, 'nothing is cut after an error');
+      this.#result = value;
+    }
+    const out = this.#out;
+    this.#out = [];
+    return out;
+  }
+
+  /** Builds the checkpoint. This generator yields at the end of each step, as the other generators do. */
+  *#cut(): Generator<void, CutCheckpoint> {
+    const { header, sections: sources, hasher, memory, base } = this.#deps;
+    const encoding = `${encodeFormat(header.format).join()} ${header.machine.version}`;
+    const sections: Section[] = [];
+    const remembered = new Map<string, { top: Subtree; positions: SpanPositions }>();
+    for (const name of [...sources.keys()].sort()) {
+      const source = sources.get(name) as ItemSource;
+      const earlier = base?.encoding === encoding ? base.sections.get(name) : undefined;
+      const { runs, positions, stored } = yield* this.#compare(source, earlier?.positions);
+      const builder = new TreeBuilder(header.format, hasher, (part) => this.#out.push(part), memory);
+      const section = { source, builder, runs: runs.reverse() };
+      const top = stored === null ? earlier?.top : this.#topOf(stored);
+      if (top !== undefined) yield* this.#reuse(section, top, 0);
+      yield* this.#addItems(section, source.length);
+      sections.push({ name, ...builder.finish() });
+      if (builder.top !== null && positions.size > 0) remembered.set(name, { top: builder.top, positions });
+    }
+    const root = { ...header, sections };
+    const bytes = encodeRoot(root);
+    const name = nameNewPart(bytes, hasher);
+    this.#out.push({ name, bytes });
+    this.#base = { encoding, sections: remembered };
+    return { root, name, bytes: sections.reduce((sum, tree) => sum + tree.bytes, bytes.length) };
+  }
+
+  /** A view's spans vouch for the bytes of the items, so the state machine version does not matter. */
+  #topOf(stored: StoredBase): Subtree | undefined {
+    const { header, ignoresViews = false } = this.#deps;
+    if (ignoresViews || encodeFormat(stored.format).join() !== encodeFormat(header.format).join())
+      return undefined;
+    this.#viewTime = stored.time;
+    return stored.top();
+  }
+
+  *#compare(source: ItemSource, earlier: SpanPositions | undefined): Generator<void, SpanComparison> {
+    const comparison = new SpanComparison(earlier);
+    if (source.spans === undefined) return comparison;
+    for (const span of source.spans()) {
+      comparison.add(span);
+      if (this.#spend(SPAN_COST)) yield;
+    }
+    comparison.finish(source.length);
+    return comparison;
+  }
+
+  /**
+   * Reuses the largest unchanged subtrees within `subtree`. `subtree` belongs to the previous checkpoint's tree, where it began at item
+   * `start`. Before each unchanged subtree is attached to the new tree, the items that precede it are added.
+   */
+  *#reuse(section: OpenSection, subtree: Subtree, start: number): Generator<void, void> {
+    const { runs, builder } = section;
+    const end = start + subtree.items;
+    if (this.#spend(NODE_COST)) yield;
+    while ((runs.at(-1)?.to ?? end) <= start) runs.pop();
+    const run = runs.at(-1);
+    if (run === undefined || run.from >= end) return;
+    if (run.from <= start && end + subtree.lookahead <= run.to) {
+      yield* this.#addItems(section, start + run.shift);
+      if (builder.graft(subtree)) {
+        this.#reused += subtree.bytes;
+        return;
+      }
+    }
+    let at = start;
+    for (const child of subtree.outline?.children() ?? []) {
+      yield* this.#reuse(section, child, at);
+      at += child.items;
+    }
+  }
+
+  /** Reads and adds the items up to `end`, exclusive. */
+  *#addItems({ source, builder }: OpenSection, end: number): Generator<void, void> {
+    invariant(builder.items <= end, 'the spans that two snapshots share are in the same order in both');
+    for (const items of itemsOf(source, this.#deps.header.format.targetBytes, builder.items, end)) {
+      for (const item of items) {
+        if (builder.addShort(item)) {
+          if (this.#processed(item.key.length + item.value.length)) yield;
+        } else {
+          for (const bytes of builder.add(item)) if (this.#processed(bytes)) yield;
+        }
+      }
+    }
+  }
+
+  #processed(bytes: number): boolean {
+    this.#done += bytes;
+    return this.#spend(bytes);
+  }
+
+  /** Subtracts `bytes` from the step's budget. Returns true if the budget is used up. */
+  #spend(bytes: number): boolean {
+    this.#left -= bytes;
+    return this.#left <= 0;
+  }
+}

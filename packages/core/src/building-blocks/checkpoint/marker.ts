@@ -1,0 +1,30 @@
+import { ByteReader, DecodeError } from '../../codec/byte-reader.ts';
+import { ByteWriter } from '../../codec/byte-writer.ts';
+import { type CheckpointFormat, checkFormat, readFormat, writeFormat } from './format.ts';
+
+/**
+ * The payload of a checkpoint marker entry, which makes every replica take a checkpoint at the entry's index. The payload holds all
+ * checkpoint parameters that cannot be derived from the preceding log. The state machine version can be derived, so it is not included.
+ * A node that does not support these parameters reports no root hash, rather than a different hash.
+ */
+export interface Marker {
+  readonly format: CheckpointFormat;
+}
+
+const LAYOUT = 1;
+
+export function encodeMarker({ format }: Marker): Uint8Array {
+  const writer = new ByteWriter(24).u8(LAYOUT);
+  writeFormat(writer, checkFormat(format));
+  return writer.finish();
+}
+
+/** @throws DecodeError if the bytes are not the payload of a checkpoint marker entry, or name an unknown format. */
+export function decodeMarker(bytes: Uint8Array): Marker {
+  const reader = new ByteReader(bytes);
+  const layout = reader.u8();
+  if (layout !== LAYOUT) throw new DecodeError(`unsupported marker layout ${layout}; expected ${LAYOUT}`, 0);
+  const marker = { format: readFormat(reader) };
+  reader.end();
+  return marker;
+}

@@ -1,0 +1,44 @@
+import { ByteReader, DecodeError } from '../../codec/byte-reader.ts';
+import { ByteWriter } from '../../codec/byte-writer.ts';
+import type { PartName } from '../../contracts/storage/snapshot-store.ts';
+import { type Index, toIndex } from '../../vocabulary/cursor.ts';
+import { NAME_BYTES, nameFromBytes, nameToBytes } from './part-name.ts';
+
+/**
+ * The payload of an outcome entry, which records the result of the checkpoint taken at a checkpoint marker entry.
+ *
+ * - `agreed`: a majority of the configuration at the marker entry (of both halves, if the configuration is joint) reported this root hash.
+ * - `disputed`: no root hash can reach a majority any more.
+ * - `abandoned`: agreement timed out.
+ *
+ * Only one checkpoint is open at a time. Any outcome allows the leader to write the next marker entry.
+ */
+export type CheckpointOutcome =
+  | { readonly verdict: 'agreed'; readonly marker: Index; readonly root: PartName }
+  | { readonly verdict: 'disputed' | 'abandoned'; readonly marker: Index };
+
+const LAYOUT = 1;
+const VERDICTS = ['agreed', 'disputed', 'abandoned'] as const;
+
+export function encodeOutcome(outcome: CheckpointOutcome): Uint8Array {
+  const writer = new ByteWriter(48).u8(LAYOUT).u8(VERDICTS.indexOf(outcome.verdict)).varint(outcome.marker);
+  if (outcome.verdict === 'agreed') writer.raw(nameToBytes(outcome.root));
+  return writer.finish();
+}
+
+/** @throws DecodeError if the bytes are not an outcome. */
+export function decodeOutcome(bytes: Uint8Array): CheckpointOutcome {
+  const reader = new ByteReader(bytes);
+  const layout = reader.u8();
+  if (layout !== LAYOUT) throw new DecodeError(`unsupported outcome layout ${layout}; expected ${LAYOUT}`, 0);
+  const at = reader.offset;
+  const verdict = VERDICTS[reader.u8()];
+  if (verdict === undefined) throw new DecodeError('invalid checkpoint outcome', at);
+  const marker = toIndex(reader.varint());
+  const outcome: CheckpointOutcome =
+    verdict === 'agreed'
+      ? { verdict, marker, root: nameFromBytes(reader.raw(NAME_BYTES)) }
+      : { verdict, marker };
+  reader.end();
+  return outcome;
+}

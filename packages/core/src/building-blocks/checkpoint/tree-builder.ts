@@ -1,0 +1,230 @@
+import { ByteWriter } from '../../codec/byte-writer.ts';
+import { compareBytes } from '../../codec/compare-bytes.ts';
+import { toHex } from '../../codec/hex.ts';
+import type { SnapshotItem } from '../../contracts/machine/state-machine.ts';
+import type { PartName } from '../../contracts/storage/snapshot-store.ts';
+import { invariant } from '../../errors/invariant.ts';
+import type { Hasher } from '../../ports/hasher.ts';
+import { drawOf, endsAfter } from './border.ts';
+import type { CheckpointFormat } from './format.ts';
+import { Outline, type Subtree } from './outline.ts';
+import {
+  childBytes,
+  inlineBytes,
+  LEAF_HEAD,
+  PartKind,
+  varintBytes,
+  writeChild,
+  writeEntry,
+} from './part-codec.ts';
+import { ownMemory, type PartMemory } from './part-memory.ts';
+import { NAME_BYTES, nameNewPart } from './part-name.ts';
+import { type CutPart, cutSplitItem, splitLength, splitPartBytes } from './split-item.ts';
+
+/** A tree of chunks, as described in the root. */
+export interface Tree {
+  /** The name of the top node, or null if there are no items. */
+  readonly top: PartName | null;
+  readonly items: number;
+  /** The size of all chunks of the tree, in bytes. A chunk counts once per reference. */
+  readonly bytes: number;
+}
+
+/** A node that is still being filled. */
+interface OpenNode {
+  readonly writer: ByteWriter;
+  /** The number of children, or of items in a leaf. */
+  count: number;
+  items: number;
+  /** The size of the node's descendants, in bytes. */
+  below: number;
+  /** The child that was added last, for inner nodes. */
+  child: Subtree | null;
+  /** Null for a leaf, and for a node with a child whose CRC costs a read. */
+  outline: Outline | null;
+  /** The number of items in the tree up to the end of this node. */
+  end: number;
+  /** The CRC-32 of a leaf's last key. */
+  crc: number;
+}
+
+/**
+ * Builds a Merkle tree bottom-up from items in canonical order. It emits each chunk as soon as it is complete, children before parents,
+ * and holds only the open node of each level. The output depends only on the items and the format.
+ */
+export class TreeBuilder {
+  readonly #format: CheckpointFormat;
+  readonly #hasher: Hasher;
+  readonly #memory: PartMemory;
+  readonly #emit: (part: CutPart) => void;
+  readonly #open: (OpenNode | undefined)[] = [];
+  /** One writer per level, reused for each node of that level. */
+  readonly #writers: ByteWriter[] = [];
+  /** The number of levels, from the leaves up, that have a completed node. */
+  #closedLevels = 0;
+  #last: Uint8Array | null = null;
+  #items = 0;
+  /** How many items, counted from the start, have influenced the chunk boundaries so far. */
+  #seen = 0;
+  #top: Subtree | null = null;
+
+  /** `emit` is called synchronously with each completed chunk. */
+  constructor(
+    format: CheckpointFormat,
+    hasher: Hasher,
+    emit: (part: CutPart) => void,
+    memory: PartMemory = ownMemory,
+  ) {
+    this.#format = format;
+    this.#hasher = hasher;
+    this.#memory = memory;
+    this.#emit = emit;
+  }
+
+  /** The number of items added so far. */
+  get items(): number {
+    return this.#items;
+  }
+
+  /** After `finish`, the top node, whose subtrees a later builder can reuse with `graft`. Null if there are no items. */
+  get top(): Subtree | null {
+    return this.#top;
+  }
+
+  /**
+   * Adds an item. If the item is split, yields after each of its chunks, so that a large item can be processed in steps.
+   *
+   * @throws InvariantError if its key is not greater than the previous key, which is a bug in the item source.
+   */
+  *add(item: SnapshotItem): Generator<number, void> {
+    if (this.addShort(item)) return;
+    const crc = this.#follow(item.key);
+    const length = splitLength(item);
+    const parts = cutSplitItem(item, this.#format, this.#hasher, this.#memory);
+    let next = parts.next();
+    while (next.done !== true) {
+      this.#emit(next.value);
+      yield next.value.bytes.length;
+      next = parts.next();
+    }
+    const bytes = 1 + varintBytes(length) + NAME_BYTES;
+    const node = this.#nodeFor(0, bytes);
+    writeEntry(node.writer, { length, top: next.value });
+    this.#addedItem(node, bytes, splitPartBytes(length, this.#format), crc);
+  }
+
+  /**
+   * Adds an item that fits in a leaf, as most items do. This fast path needs no generator. Returns false, and adds nothing, if the item does not fit.
+   *
+   * @throws InvariantError as {@link add} does.
+   */
+  addShort(item: SnapshotItem): boolean {
+    const bytes = inlineBytes(item);
+    if (bytes > this.#format.maxBytes - LEAF_HEAD) return false;
+    const crc = this.#follow(item.key);
+    const node = this.#nodeFor(0, bytes);
+    writeEntry(node.writer, item);
+    this.#addedItem(node, bytes, 0, crc);
+    return true;
+  }
+
+  /**
+   * Adds a subtree of an earlier tree with the same format, as if its items had been added, but emits none of its chunks. The subtree's
+   * items must be the next items to add, and the `lookahead` items after the subtree must be unchanged too. Returns false, and adds
+   * nothing, unless a node of the subtree's level starts here.
+   */
+  graft(subtree: Subtree): boolean {
+    for (let level = 0; level <= subtree.level; level++) if (this.#open[level] !== undefined) return false;
+    this.#items += subtree.items;
+    this.#seen = Math.max(this.#seen, this.#items + subtree.lookahead);
+    this.#addToParent(subtree, this.#items);
+    return true;
+  }
+
+  /** Counts an item, checks that its key is greater than the previous key, and returns the key's CRC-32. */
+  #follow(key: Uint8Array): number {
+    if (this.#last !== null && compareBytes(this.#last, key) >= 0) {
+      const [shown, before] = [toHex(key.subarray(0, 40)), toHex(this.#last.subarray(0, 40))];
+      invariant(false, `snapshot items must be sorted by key, but ${shown} came after ${before}`);
+    }
+    this.#last = key;
+    this.#items += 1;
+    this.#seen = Math.max(this.#seen, this.#items);
+    return this.#hasher.crc32(key);
+  }
+
+  /** Closes the open nodes and returns the tree. Call it once, after the last item. */
+  finish(): Tree {
+    this.#seen = Number.POSITIVE_INFINITY;
+    for (let level = 0; level <= this.#open.length; level++) {
+      const node = this.#open[level];
+      if (level > 0 && node?.count === 1 && level >= this.#closedLevels) {
+        this.#top = node.child as Subtree;
+        const { name, items, bytes } = this.#top;
+        return { top: name, items, bytes };
+      }
+      if (node !== undefined) this.#close(level, node);
+    }
+    return { top: null, items: 0, bytes: 0 };
+  }
+
+  /** Returns the open node of a level, starting a new one if an entry of `bytes` would not fit. */
+  #nodeFor(level: number, bytes: number): OpenNode {
+    const open = this.#open[level];
+    if (open !== undefined) {
+      if (open.writer.length + bytes <= this.#format.maxBytes) return open;
+      this.#close(level, open);
+    }
+    this.#writers[level] ??= new ByteWriter(this.#format.maxBytes);
+    const writer = this.#writers[level].reset();
+    if (level === 0) writer.u8(PartKind.leaf);
+    else writer.u8(PartKind.inner).u8(level);
+    const outline = level === 0 ? null : new Outline();
+    const node = { writer, count: 0, items: 0, below: 0, child: null, outline, end: 0, crc: 0 };
+    this.#open[level] = node;
+    return node;
+  }
+
+  #addedItem(leaf: OpenNode, bytes: number, below: number, crc: number): void {
+    leaf.count += 1;
+    leaf.items += 1;
+    leaf.below += below;
+    leaf.crc = crc;
+    leaf.end = this.#items;
+    if (endsAfter(drawOf(crc, 0), bytes, leaf.writer.length, this.#format)) this.#close(0, leaf);
+  }
+
+  #close(level: number, node: OpenNode): void {
+    this.#open[level] = undefined;
+    const { length: size } = node.writer;
+    invariant(size > LEAF_HEAD && size <= this.#format.maxBytes, 'a node is within its bounds');
+    const bytes = this.#memory.take(size);
+    bytes.set(node.writer.finish());
+    const name = nameNewPart(bytes, this.#hasher);
+    this.#emit({ name, bytes });
+    const { items, below, outline, end } = node;
+    const { crc } = node.child ?? node;
+    outline?.close(bytes);
+    const lookahead = this.#seen - end;
+    this.#addToParent({ name, items, bytes: below + size, level, crc, lookahead, outline }, end);
+  }
+
+  #addToParent(child: Subtree, end: number): void {
+    const level = child.level + 1;
+    this.#closedLevels = Math.max(this.#closedLevels, level);
+    const length = childBytes(child);
+    const parent = this.#nodeFor(level, length);
+    writeChild(parent.writer, child);
+    parent.child = child;
+    parent.count += 1;
+    parent.items += child.items;
+    parent.below += child.bytes;
+    parent.end = end;
+    const { noBoundaryBelow } = child;
+    if (noBoundaryBelow === undefined) parent.outline?.add(child);
+    else parent.outline = null;
+    const size = parent.writer.length;
+    if (size < Math.max(this.#format.minBytes, noBoundaryBelow ?? 0)) return;
+    if (endsAfter(drawOf(child.crc, level), length, size, this.#format)) this.#close(level, parent);
+  }
+}

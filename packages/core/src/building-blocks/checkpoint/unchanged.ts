@@ -1,0 +1,97 @@
+import type { SnapshotSpan } from '../../contracts/machine/state-machine.ts';
+import { invariant } from '../../errors/invariant.ts';
+import type { CheckpointFormat } from './format.ts';
+import type { Subtree } from './outline.ts';
+
+/** A tree in the store, from which a snapshot takes its unchanged items. */
+export interface StoredBase {
+  readonly format: CheckpointFormat;
+  /** The group time of the tree's checkpoint. */
+  readonly time: number;
+  readonly isReleased: boolean;
+  top(): Subtree;
+}
+
+/** Consecutive items of a stored tree. */
+export class StoredSpan implements SnapshotSpan {
+  readonly base: StoredBase;
+  readonly from: number;
+  readonly length: number;
+
+  constructor(base: StoredBase, from: number, length: number) {
+    this.base = base;
+    this.from = from;
+    this.length = length;
+  }
+}
+
+/** The position of each span's first item in a snapshot. Spans hold no data, so this map does not keep the snapshot's items in memory. */
+export type SpanPositions = ReadonlyMap<SnapshotSpan, number>;
+
+/**
+ * Consecutive items that two snapshots have in common. In the earlier snapshot they are at positions `from` to `to`, exclusive. In the
+ * later snapshot their positions are shifted by `shift`.
+ */
+export interface UnchangedRun {
+  readonly from: number;
+  to: number;
+  readonly shift: number;
+}
+
+/** Compares the spans of a snapshot, given in order, with those of an earlier snapshot, or with the stored tree that they name. */
+export class SpanComparison {
+  readonly positions = new Map<SnapshotSpan, number>();
+  /** The runs of unchanged items, in order. Each run is as long as possible. */
+  runs: UnchangedRun[] = [];
+  /** The stored tree that the spans name, or null. If there is one, `runs` refers to that tree, and `positions` is empty. */
+  stored: StoredBase | null = null;
+  readonly #earlier: SpanPositions;
+  #items = 0;
+
+  constructor(earlier: SpanPositions = new Map()) {
+    this.#earlier = earlier;
+  }
+
+  add(span: SnapshotSpan): void {
+    const at = this.#items;
+    this.#items += span.length;
+    if (span instanceof StoredSpan) {
+      if (span.length > 0) this.#addStored(span, at);
+      return;
+    }
+    if (this.stored !== null) return;
+    this.positions.set(span, at);
+    const from = this.#earlier.get(span);
+    if (from !== undefined) this.#addRun(span, from, at);
+  }
+
+  #addStored(span: StoredSpan, at: number): void {
+    if (this.stored === null) {
+      this.stored = span.base;
+      this.runs = [];
+      this.positions.clear();
+    }
+    if (span.base.isReleased)
+      throw new RangeError('a span of the snapshot belongs to a view that was released');
+    if (span.base !== this.stored) throw new RangeError('the spans of the snapshot belong to two views');
+    if (span.from < (this.runs.at(-1)?.to ?? 0))
+      throw new RangeError(
+        `the spans of a view must be in ascending order, but one goes back to item ${span.from}`,
+      );
+    this.#addRun(span, span.from, at);
+  }
+
+  #addRun(span: SnapshotSpan, from: number, at: number): void {
+    const last = this.runs.at(-1);
+    if (last?.to === from && last.shift === at - from) last.to += span.length;
+    else this.runs.push({ from, to: from + span.length, shift: at - from });
+  }
+
+  /** @throws InvariantError unless the spans cover exactly `length` items. */
+  finish(length: number): void {
+    invariant(
+      this.#items === length,
+      `the spans of a snapshot cover ${this.#items} items instead of ${length}`,
+    );
+  }
+}

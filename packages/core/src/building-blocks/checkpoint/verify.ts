@@ -1,0 +1,55 @@
+import { DecodeError } from '../../codec/byte-reader.ts';
+import type { PartName } from '../../contracts/storage/snapshot-store.ts';
+import type { Hasher } from '../../ports/hasher.ts';
+import { DamagedPart } from './damaged-part.ts';
+import { ReusedPartMemory } from './part-memory.ts';
+import { isNameOf, nameOfPart } from './part-name.ts';
+import { type CheckpointRoot, decodeRoot } from './root.ts';
+import { TreeBuilder } from './tree-builder.ts';
+import { type Walk, type WalkStep, walkTree } from './walk.ts';
+
+/**
+ * Verifies and decodes a root.
+ *
+ * @throws DamagedPart if the bytes do not match the name, or are not a root in a known format.
+ */
+export function openRoot(name: PartName, bytes: Uint8Array, hasher: Hasher): CheckpointRoot {
+  if (!isNameOf(name, bytes, hasher)) {
+    throw new DamagedPart(name, `hash mismatch: its content hashes to ${nameOfPart(bytes, hasher)}`);
+  }
+  try {
+    return decodeRoot(bytes);
+  } catch (error) {
+    if (error instanceof DecodeError) throw new DamagedPart(name, error.message, error);
+    throw error;
+  }
+}
+
+/**
+ * Verifies a whole checkpoint: every chunk, the order and number of items, and the byte totals. It also checks that the chunk boundaries are
+ * where this release would put them, which the hashes alone cannot prove. Meant for tools and tests: it costs as much as reading and rebuilding the
+ * checkpoint.
+ *
+ * @throws DamagedPart if a check fails.
+ */
+export function* verifyCheckpoint(name: PartName, hasher: Hasher): Walk<CheckpointRoot> {
+  const [bytes] = (yield { get: [name] }) ?? [];
+  if (bytes === undefined || bytes === null) throw new DamagedPart(name, 'it is missing');
+  const root = openRoot(name, bytes, hasher);
+  for (const section of root.sections) {
+    const memory = new ReusedPartMemory();
+    const builder = new TreeBuilder(root.format, hasher, () => memory.reuse(), memory);
+    const walk = walkTree(section, root.format, hasher);
+    let step = walk.next();
+    while (step.done !== true) {
+      const value: WalkStep = step.value;
+      if ('items' in value) for (const item of value.items) for (const _ of builder.add(item));
+      step = walk.next(yield value);
+    }
+    const { top } = builder.finish();
+    if (top !== section.top) {
+      throw new DamagedPart(section.top ?? name, `section ${section.name} has the wrong chunk boundaries`);
+    }
+  }
+  return root;
+}

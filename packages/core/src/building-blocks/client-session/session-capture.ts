@@ -1,0 +1,91 @@
+import type { SnapshotItem } from '../../contracts/machine/state-machine.ts';
+import { invariant } from '../../errors/invariant.ts';
+import type { SessionKey } from '../../formats/session-key.ts';
+import type { ItemSource } from '../checkpoint/item-source.ts';
+import type { OpenSession, SessionState } from './open-session.ts';
+import type { SessionTableHead } from './session-head.ts';
+import { headItem, sessionItem } from './session-items.ts';
+
+/** The inputs for a snapshot (capture) of the client session table. */
+export interface SessionCaptureParts {
+  readonly head: SessionTableHead;
+  /**
+   * The snapshot's copy-on-write generation. A session of this generation or an earlier one has not changed since the snapshot was
+   * taken.
+   */
+  readonly era: number;
+  /** The table's live sessions, which keep changing. */
+  readonly sessions: ReadonlyMap<SessionKey, OpenSession>;
+  /** The same sessions, sharded by the first byte of the key. */
+  readonly shards: readonly (ReadonlySet<OpenSession> | undefined)[];
+  readonly released: (capture: SessionCapture) => void;
+}
+
+/**
+ * A copy-on-write snapshot of the client session table, read as checkpoint items. Creating it takes constant time: a session is copied when
+ * it first changes afterwards, and keys are sorted one shard at a time as items are requested.
+ */
+export class SessionCapture implements ItemSource {
+  readonly era: number;
+  readonly length: number;
+  readonly #deps: SessionCaptureParts;
+  /** The item index of each shard's first session, followed by the total length. */
+  readonly #starts: readonly number[];
+  /** For each session that has changed since the snapshot was taken, its state at the time of the snapshot. */
+  readonly #saved: (Map<SessionKey, SessionState> | undefined)[] = [];
+  /** The most recently read shard, with its sorted keys. */
+  #sorted: { readonly shard: number; readonly keys: readonly SessionKey[] } | null = null;
+
+  constructor(deps: SessionCaptureParts) {
+    this.#deps = deps;
+    this.era = deps.era;
+    const starts = [1];
+    for (let i = 0; i < deps.shards.length; i++) {
+      starts.push((starts[i] as number) + (deps.shards[i]?.size ?? 0));
+    }
+    this.#starts = starts;
+    this.length = starts.at(-1) as number;
+  }
+
+  /** Saves a session that is about to change for the first time since the snapshot was taken. */
+  save(shard: number, session: SessionState): void {
+    this.#saved[shard] ??= new Map();
+    this.#saved[shard].set(session.key, session);
+  }
+
+  items(from: number, to: number): readonly SnapshotItem[] {
+    const items = from === 0 && to > 0 ? [headItem(this.#deps.head)] : [];
+    for (let shard = 0; shard + 1 < this.#starts.length; shard++) {
+      const [start, end] = [this.#starts[shard] as number, this.#starts[shard + 1] as number];
+      if (end <= from || start === end) continue;
+      if (start >= to) break;
+      const keys = this.#keysOf(shard, end - start);
+      const some = keys.slice(Math.max(0, from - start), to - start);
+      for (const key of some) items.push(sessionItem(this.#session(shard, key)));
+    }
+    return items;
+  }
+
+  /** Releases the snapshot. Call it once. */
+  release(): void {
+    this.#deps.released(this);
+  }
+
+  #keysOf(shard: number, count: number): readonly SessionKey[] {
+    if (this.#sorted?.shard === shard) return this.#sorted.keys;
+    const keys = [...(this.#saved[shard]?.keys() ?? [])];
+    for (const session of this.#deps.shards[shard] ?? []) {
+      if (session.era <= this.era) keys.push(session.key);
+    }
+    invariant(keys.length === count, `a captured shard has ${keys.length} sessions of ${count}`);
+    keys.sort();
+    this.#sorted = { shard, keys };
+    return keys;
+  }
+
+  #session(shard: number, key: SessionKey): SessionState {
+    const session = this.#saved[shard]?.get(key) ?? this.#deps.sessions.get(key);
+    invariant(session !== undefined, 'a captured session exists');
+    return session;
+  }
+}

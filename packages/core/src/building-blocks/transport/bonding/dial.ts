@@ -1,0 +1,108 @@
+import type { Clock, Timer } from '../../../ports/clock.ts';
+import type { Random } from '../../../ports/random.ts';
+import type { MemberKey } from '../../../vocabulary/ids.ts';
+import type { BondLimits } from './limits.ts';
+
+/** The redial interval for an address that leads to this node itself or to an already bonded peer. The address may be reassigned later. */
+const RECHECK_ADDRESS_MS = 30_000;
+
+/** The dependencies of a {@link Dial}. */
+export interface DialParts {
+  readonly address: string;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly limits: BondLimits;
+  /** Starts a handshake. Its result is reported later, by exactly one call to a method of `dial`. */
+  attempt(dial: Dial): void;
+  /** Called when a bond exists with the node at the dialled address. */
+  reached(): void;
+}
+
+/** Keeps one group connected to one address, redialling with exponential backoff. */
+export class Dial {
+  readonly address: string;
+  readonly #deps: DialParts;
+  #timer: Timer | null = null;
+  #failures = 0;
+  #bondedAt = 0;
+  #stopped = false;
+  /** The peer whose bond makes redialling unnecessary, or null. */
+  #rest: MemberKey | null = null;
+  #isOwn = false;
+
+  constructor(deps: DialParts) {
+    this.address = deps.address;
+    this.#deps = deps;
+  }
+
+  get stopped(): boolean {
+    return this.#stopped;
+  }
+
+  /** The bonded peer at this address, `self` if the address leads to this node, or null. */
+  get node(): MemberKey | 'self' | null {
+    return this.#isOwn ? 'self' : this.#rest;
+  }
+
+  start(): void {
+    if (!this.#stopped) this.#deps.attempt(this);
+  }
+
+  /** Schedules a retry after a failed attempt. */
+  failed(): void {
+    this.#isOwn = false;
+    this.#rest = null;
+    const { limits, random } = this.#deps;
+    const longest = Math.min(limits.redialMaxMs, limits.redialMinMs * 2 ** Math.min(this.#failures, 20));
+    this.#failures += 1;
+    this.#again(longest * (0.5 + random.next() / 2));
+  }
+
+  /** Pauses dialling, because there is a bond with the node at this address, made by this dial or otherwise. */
+  rests(key: MemberKey): void {
+    this.#isOwn = false;
+    this.#rest = key;
+    this.#deps.reached();
+    this.#bondedAt = this.#deps.clock.now();
+  }
+
+  /**
+   * Called when the node at this address claims to be a peer that is bonded through another address. The claim is not authenticated, so the
+   * address is dialled again later.
+   */
+  restsElsewhere(key: MemberKey): void {
+    this.rests(key);
+    this.#again(RECHECK_ADDRESS_MS);
+  }
+
+  /** Called when the address leads to this node itself. */
+  reachedOneself(): void {
+    this.#isOwn = true;
+    this.#rest = null;
+    this.#again(RECHECK_ADDRESS_MS);
+  }
+
+  /** Called when a bond has ended. Resumes dialling if that bond was the reason why this dial was paused. */
+  bondEnded(key: MemberKey): void {
+    if (this.#rest !== key || this.#stopped) return;
+    // Only a bond that has stayed up for a while resets the backoff. A flapping peer must not be redialled at full speed.
+    const { clock, limits } = this.#deps;
+    if (clock.now() - this.#bondedAt >= limits.redialMaxMs) this.#failures = 0;
+    this.failed();
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    this.#timer?.cancel();
+    this.#timer = null;
+  }
+
+  #again(delayMs: number): void {
+    if (this.#stopped) return;
+    this.#timer?.cancel();
+    this.#timer = this.#deps.clock.setTimer(delayMs, () => {
+      this.#timer = null;
+      this.start();
+    });
+  }
+}

@@ -1,0 +1,74 @@
+import type { Clock, Timer } from '../../../ports/clock.ts';
+import type { BondLimits } from './limits.ts';
+
+/** The operations that the keepalive needs from a link. */
+export interface Watched {
+  received(): number;
+  ping(): void;
+  dead(silentMs: number): void;
+}
+
+/**
+ * Detects links whose peer has silently disappeared. Any byte on the control lane counts as a sign of life, so a large frame on a slow link
+ * is not mistaken for silence, and no pings are sent while there is traffic.
+ */
+export class KeepAlive {
+  readonly #clock: Clock;
+  readonly #limits: BondLimits;
+  readonly #link: Watched;
+  #timer: Timer | null = null;
+  #probe: Timer | null = null;
+  #received = 0;
+  #lastReceivedAt = 0;
+  #tickedAt = 0;
+
+  constructor(clock: Clock, limits: BondLimits, link: Watched) {
+    this.#clock = clock;
+    this.#limits = limits;
+    this.#link = link;
+  }
+
+  start(): void {
+    if (this.#limits.pingMs <= 0) return;
+    this.#lastReceivedAt = this.#tickedAt = this.#clock.now();
+    this.#schedule();
+  }
+
+  /** Pings the peer, and declares the link dead unless something arrives within `probeMs`. */
+  probe(): void {
+    if (this.#probe || this.#limits.pingMs <= 0) return;
+    const before = this.#link.received();
+    this.#link.ping();
+    this.#probe = this.#clock.setTimer(this.#limits.probeMs, () => {
+      this.#probe = null;
+      if (this.#link.received() === before) this.#link.dead(this.#limits.probeMs);
+    });
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+    this.#probe?.cancel();
+    this.#timer = this.#probe = null;
+  }
+
+  #schedule(): void {
+    this.#timer = this.#clock.setTimer(this.#limits.pingMs / 2, () => this.#tick());
+  }
+
+  #tick(): void {
+    const now = this.#clock.now();
+    const received = this.#link.received();
+    // A late tick means that this process was paused, which says nothing about the peer.
+    if (received !== this.#received || now - this.#tickedAt > this.#limits.pingMs) this.#lastReceivedAt = now;
+    this.#received = received;
+    this.#tickedAt = now;
+    const silent = now - this.#lastReceivedAt;
+    if (silent >= this.#limits.deadMs) {
+      this.stop();
+      this.#link.dead(silent);
+      return;
+    }
+    if (silent >= this.#limits.pingMs) this.#link.ping();
+    this.#schedule();
+  }
+}

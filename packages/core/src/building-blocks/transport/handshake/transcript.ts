@@ -1,0 +1,50 @@
+import { ByteWriter } from '../../../codec/byte-writer.ts';
+import type { Hasher } from '../../../ports/hasher.ts';
+import { encodeHandshake } from './message-codec.ts';
+import { BOND_ID_BYTES, type Challenge, HANDSHAKE_VERSION, type Open } from './messages.ts';
+
+/** The data that both sides must agree on: the handshake messages and the channel binding. */
+export interface Conversation {
+  readonly open: Open;
+  readonly challenge: Challenge;
+  /** The id of the previous bond, as sent in `Prove.previous`. */
+  readonly previous: Uint8Array;
+  /** The channel binding: bytes known only to the two ends of the connection, such as a TLS exporter value, or empty. */
+  readonly binding: Uint8Array;
+}
+
+/**
+ * Encodes the transcript that a proof covers. The first two messages hold the network, the offered and chosen groups, both identities and
+ * both nonces. Every field is length-prefixed, so different conversations never give the same bytes. The label names the purpose and the
+ * prover, so a proof cannot be reflected or reused for another purpose.
+ */
+function transcript(label: string, conversation: Conversation): Uint8Array {
+  return new ByteWriter(2048)
+    .text(`smalti ${label}`)
+    .varint(HANDSHAKE_VERSION)
+    .bytes(encodeHandshake(conversation.open))
+    .bytes(encodeHandshake(conversation.challenge))
+    .bytes(conversation.previous)
+    .bytes(conversation.binding)
+    .finish();
+}
+
+/** Computes one side's authentication proof with one key. */
+export function proofOf(
+  hasher: Hasher,
+  prover: 'opener' | 'acceptor',
+  key: Uint8Array,
+  conversation: Conversation,
+): Uint8Array {
+  return hasher.hmacSha256(key, transcript(`proof of the ${prover}`, conversation));
+}
+
+/** Derives a 32-byte secret known only to the two sides of the bond. It ties further connections to the authenticated connection. */
+export function secretOf(hasher: Hasher, key: Uint8Array, conversation: Conversation): Uint8Array {
+  return hasher.hmacSha256(key, transcript('secret of the bond', conversation));
+}
+
+/** Derives the bond's id, which is not secret. */
+export function bondIdOf(hasher: Hasher, open: Open, challenge: Challenge): Uint8Array {
+  return hasher.sha256(open.nonce, challenge.nonce).slice(0, BOND_ID_BYTES);
+}

@@ -1,0 +1,37 @@
+/** The handshake, and bond management on top of links. For authors of transports. */
+
+export type { Connect, Link, LinkEvents } from '../../contracts/transport/link.ts';
+export type {
+  Bond,
+  BondCredentials,
+  BondEvents,
+  BondPulse,
+  Lane,
+  PeerIdentity,
+  Refusal,
+  Transport,
+  TransportGroup,
+} from '../../contracts/transport/transport.ts';
+export { type BondLimits, DEFAULT_BOND_LIMITS } from './bonding/limits.ts';
+export { Switchboard, type SwitchboardParts } from './bonding/switchboard.ts';
+export { Acceptor, type AcceptorParts } from './handshake/acceptor.ts';
+export {
+  decodeHandshake,
+  encodeHandshake,
+  REFUSAL_CODES,
+  readRefusal,
+  writeRefusal,
+} from './handshake/message-codec.ts';
+export {
+  type Bonded,
+  type Challenge,
+  HANDSHAKE_VERSION,
+  type HandshakeMessage,
+  LARGEST_HANDSHAKE_BYTES,
+  MAX_HANDSHAKE_BYTES,
+  type Open,
+  type Prove,
+  type Refuse,
+} from './handshake/messages.ts';
+export { type HandshakeStep, Opener, type OpenerParts, type Proven } from './handshake/opener.ts';
+export { BondRefused, type RefusalManner } from './refusals.ts';

@@ -1,0 +1,30 @@
+import type { ClusterId } from '../../vocabulary/ids.ts';
+import type { PartName } from '../storage/snapshot-store.ts';
+
+/**
+ * A checkpoint archive as a sync strategy sees it: a source of chunks (parts), by name. It never decides which checkpoint a node
+ * installs.
+ */
+export interface PartArchive {
+  /**
+   * Loads the names of the archived chunks that may also belong to this checkpoint. The checkpoint itself need not be archived.
+   * @param progress is called after each response.
+   */
+  open(cluster: ClusterId, root: PartName, signal: AbortSignal, progress: () => void): Promise<ArchivedParts>;
+}
+
+/** The chunks that an archive had when it was opened. */
+export interface ArchivedParts {
+  has(name: PartName): boolean;
+  /** Groups archived chunks into reads of at most `maxBytes`, in storage order. A larger chunk is read alone. */
+  plan(names: Iterable<PartName>, maxBytes: number): readonly PartRead[];
+}
+
+/** One request to the archive. */
+export interface PartRead {
+  readonly names: readonly PartName[];
+  /** The size of the response, including the gaps between the chunks. */
+  readonly bytes: number;
+  /** Resolves with the chunks in the order of `names`, with null for a chunk that is corrupt or has been deleted. */
+  run(signal: AbortSignal): Promise<readonly (Uint8Array | null)[]>;
+}

@@ -1,0 +1,288 @@
+import type { Codec } from '../../codec/codec.ts';
+import type { Cursor } from '../../vocabulary/cursor.ts';
+import type { GroupId, NetworkId } from '../../vocabulary/ids.ts';
+import type { PluginDescriptor } from '../descriptor.ts';
+import type { CheckpointView } from './checkpoint-view.ts';
+import type { ItemCursor } from './item-cursor.ts';
+
+/** The context of an applied entry. Every field is the same on every replica. */
+export interface ApplyContext {
+  /** The entry being applied. */
+  readonly at: Cursor;
+  /**
+   * The group time in milliseconds, from the entry's stamp. It never decreases, and it is the only clock that a state machine may use.
+   * Entries with equal times are ordered by index.
+   */
+  readonly time: number;
+  readonly group: GroupId;
+  readonly network: NetworkId;
+  /**
+   * The state machine version that is active at this entry, between `oldestVersion` and `version`. The state machine must behave as that
+   * version does, even if its code supports a newer one.
+   */
+  readonly version: number;
+}
+
+/**
+ * A replicated state machine. One instance serves one group on one node. The group's runtime owns it and makes all calls, one at a time.
+ *
+ * Every method but `close` must be synchronous, and so must those of the codecs and the snapshots. A promise, or a result of the wrong
+ * shape, gives an error that names the method. `apply` and `query` must also be deterministic. They may use only the state, their argument and the context: no clock,
+ * randomness, environment or unspecified iteration order.
+ *
+ * To change the meaning of commands or the encoding of snapshot items in a rolling upgrade:
+ * 1. Raise `version` from `n` to `n + 1`. While `context.version` is at most `n`, the new code must produce exactly the same
+ *    results and items as the old code. The new behaviour applies only at `n + 1`.
+ * 2. Restart the nodes with the new code, one at a time, in any order. Version `n` stays in effect until all are upgraded.
+ * 3. Once every member has reported that it supports `n + 1`, the leader commits an entry that activates it. The switch
+ *    happens at the same log index on every replica, and is permanent.
+ *
+ * Commands before that entry keep their old meaning, and the codecs must still decode them. Raise `oldestVersion` to drop an old version
+ * once no log, checkpoint or backup needs it.
+ *
+ * @example
+ * ```ts
+ * import { jsonCodec, RejectCommand, type StateMachine } from '@smalti/core';
+ *
+ * export function counter(): StateMachine<number, null, number> {
+ *   let total = 0;
+ *   return {
+ *     descriptor: { name: 'counter', version: '1.0.0', contract: 'state-machine', contractVersion: 1 },
+ *     signature: 'example.com/counter/1',
+ *     commands: jsonCodec(),
+ *     queries: jsonCodec(),
+ *     results: jsonCodec(),
+ *     apply(amount) {
+ *       if (total + amount < 0) throw new RejectCommand('NEGATIVE', 'the counter cannot go below zero');
+ *       total += amount;
+ *       return total;
+ *     },
+ *     query: () => total,
+ *   };
+ * }
+ * ```
+ */
+export interface StateMachine<Command, Query, Result> {
+  readonly descriptor: PluginDescriptor;
+  /**
+   * Identifies the state machine and the meaning of its commands, e.g. `example.com/counter/1`. It is part of the GroupId, so nodes with
+   * different signatures never connect as peers. Do not include options or limits.
+   */
+  readonly signature: string;
+  /** The newest version of command semantics and item encoding that this code supports: an integer of at least 1. Default: 1. */
+  readonly version?: number;
+  /** The oldest supported version. The code must support every version from this one to `version`. Default: 1. */
+  readonly oldestVersion?: number;
+  /** Encodes commands for the log. Encoding runs on the caller's node, before anything is sent. */
+  readonly commands: Codec<Command>;
+  /**
+   * Encodes the results of `apply` and `query`. If it throws on a result of `apply`, the command still counts as applied, and its caller
+   * gets the error `ENCODING`.
+   */
+  readonly results: Codec<Result>;
+  /**
+   * Set this to true to hand the results of `apply` and `query` to callers without copying them, which raises throughput. A result must
+   * then share no mutable object with the state, and must survive a round trip through the codec unchanged. By default callers get a copy
+   * made by the codec, except for primitives and frozen objects of primitives.
+   */
+  readonly freshResults?: boolean;
+  readonly queries: Codec<Query>;
+
+  /**
+   * Applies one committed command. The runtime calls it exactly once per command, in log order, on every replica. After a restart it
+   * replays the log on top of the initial state or an installed snapshot. The command is already durable on a quorum, so the machine's
+   * state need not be durable. Calls are never cancelled.
+   *
+   * @throws RejectCommand to reject the command, which is an ordinary result. Throw it before changing any state. Any other error stops
+   *   applying on this node, because its state could diverge. Reads and commands then fail with `MACHINE_FAILED`, and the node transfers
+   *   leadership.
+   */
+  apply(command: Command, context: ApplyContext): Result;
+
+  /**
+   * Applies the commands of one `executeMany`, or the one command of an `execute`, and returns one result for each, which may be a
+   * `RejectCommand`. If this method exists, the runtime calls it instead of `apply`. `contexts[i]` belongs to `commands[i]`. Every replica
+   * gets the same commands together. To commit the commands of several callers at once, use `beginBatch` and `endBatch`.
+   */
+  applyBatch?(commands: readonly Command[], contexts: readonly ApplyContext[]): (Result | Error)[];
+
+  /**
+   * Called before entries that are applied together, for example to begin a database transaction. Until `endBatch`, the runtime calls only
+   * the codecs, `apply`, `applyBatch`, `tick`, `timeJumped` and `setCalendarLead`. Batches differ between replicas, so results and the state
+   * must not depend on them. An error stops applying on this node.
+   */
+  beginBatch?(): void;
+
+  /**
+   * Ends a batch: before a query, a snapshot or an install, before the runtime yields to the event loop, and after an error in the batch.
+   * An error stops applying on this node.
+   */
+  endBatch?(): void;
+
+  /**
+   * Answers a query without changing the state. The runtime calls it between commands, on the node that received the query. An error goes
+   * to the caller of the query and has no other effect.
+   */
+  query(query: Query): Result;
+
+  /**
+   * Returns the group time in milliseconds at which the state machine next needs a tick, or null. The leader calls it often, between commands, so
+   * keep it cheap.
+   *
+   * Once the leader's wall clock passes the deadline, the leader commits one tick entry, on a timer or before the next linearizable read.
+   * The leader commits another tick if the next deadline has passed too. The rate is limited to 40 ticks per second, not counting the ticks
+   * that reads require. An error stops applying on this node, as in `apply`.
+   *
+   * @param version the active machine version, for a state machine whose ticks do more from some version on.
+   */
+  nextDeadline?(version?: number): number | null;
+
+  /**
+   * Called when group time advances to `context.time` without a command: once per tick entry, in log order, on every replica. It must be
+   * deterministic, like `apply`. Commands also advance time, without a call to `tick`. Omit this method if the machine checks the time only
+   * in `apply`.
+   *
+   * @throws only on a bug. An error stops applying on this node, as in `apply`.
+   */
+  tick?(context: ApplyContext): void;
+
+  /**
+   * Called before the `tick` of an entry at which group time jumped. Group time may have advanced up to `ms` further than real time, because a clock
+   * was wrong or the group was down. A state machine with leases extends them by `ms`, so that no wall clock can end a lease early. `ms` is never too
+   * low, but can exceed the total time since the last command. The method must be deterministic, like `apply`.
+   *
+   * Leaders log jumps only for a state machine that has this method. To add the method to a deployed state machine, raise `version`.
+   */
+  timeJumped?(ms: number, context: ApplyContext): void;
+
+  /**
+   * Returns the lead that `setCalendarLead` stored last, initially 0; or null if the state machine has no calendar at `version`, the active
+   * version. Implement both methods if the state machine handles dates. Group time never goes back, so it stays ahead after clocks are
+   * corrected. `context.time` minus the lead is calendar time, which follows the clocks of a majority of the voters in both directions.
+   *
+   * The runtime calls this method often, between commands. It must be cheap, and must not throw.
+   */
+  calendarLead?(version: number): number | null;
+
+  /**
+   * Stores how far group time is ahead of calendar time, in milliseconds. It is called before the `tick` of an entry in which the leader has
+   * logged a new lead. The lead is replicated state, so snapshots must include it.
+   */
+  setCalendarLead?(ms: number, context: ApplyContext): void;
+
+  /**
+   * Frees the state machine's resources when its group closes. The runtime calls it once, after it has released all snapshots, and waits
+   * for a promise. Only the codecs may still be called afterwards. If `join` fails, its caller closes the state machine.
+   */
+  close?(): unknown;
+}
+
+/**
+ * A point-in-time view of a state machine's state. Items are sorted by key as unsigned bytes and encoded canonically: replicas at the
+ * same index must produce byte-identical items.
+ */
+export interface Snapshot {
+  /** The number of items. */
+  readonly length: number;
+  /** Items `from`, inclusive, to `to`, exclusive, in canonical order. */
+  items(from: number, to: number): readonly SnapshotItem[];
+  /** Appends items, whose keys must be greater than all existing keys. The runtime uses this to build a snapshot for installation. */
+  append(items: readonly SnapshotItem[]): void;
+  /**
+   * Like `append`, and faster for millions of small items, because they are read in place. The cursor's items are sorted. The method must read
+   * all of them, and copy the bytes that it keeps. The runtime may use both methods in one load.
+   */
+  appendFrom?(items: ItemCursor): void;
+  /**
+   * Does about a millisecond of the work that appending has deferred, such as sorting an index, and returns true once none is left.
+   * After the last item, the runtime calls this in time slices until it returns true. `installSnapshot` must do any work that is left.
+   */
+  finishAppending?(): boolean;
+  /** Frees the snapshot's resources. The runtime calls it once. */
+  release(): void;
+  /**
+   * Divides all items into consecutive spans, in order. Spans make checkpoints incremental: if the previous checkpoint's snapshot
+   * returned the same span object, that span's items are not read again. Return the same object only for the same keys and values. A new
+   * object is always correct. The runtime calls this only on the result of `createSnapshot`, and iterates in time slices.
+   */
+  spans?(): Iterable<SnapshotSpan>;
+  /**
+   * With paging, the runtime calls this at most once, when the snapshot's items are on disk. `view` has the same items, and the state
+   * machine must release it. The machine can now drop the changes up to this snapshot from memory, but must keep later ones. A snapshot
+   * may be released without this call, which never comes after an install or after that of a later snapshot. An error stops applying on
+   * this node.
+   *
+   * If `openSnapshot` has returned null, the runtime calls this on the result of `emptySnapshot`, right after `installSnapshot`.
+   *
+   * @param isPrivate true if the checkpoint was written only to free memory. It does not survive a restart, so a machine with its own
+   *   database should keep the root that it recorded earlier.
+   */
+  stored?(view: CheckpointView, isPrivate?: boolean): void;
+  /**
+   * True if the state has no copy besides a view and the changes since, as with a `PagedStore` alone. The periodic checkpoint that reads
+   * the whole state is then replaced by a check of the stored chunks.
+   */
+  readonly isPaged?: boolean;
+}
+
+/**
+ * Represents consecutive items of a snapshot. Spans are compared by object identity. With a copy-on-write tree, keep one span per leaf
+ * in a `WeakMap`. The runtime keeps spans after the snapshot is released, so a span must not refer to the items.
+ */
+export interface SnapshotSpan {
+  /** The number of items. */
+  readonly length: number;
+}
+
+/** One item of a snapshot. */
+export interface SnapshotItem {
+  /** The sort key, compared as unsigned bytes. It must be unique within a snapshot. */
+  readonly key: Uint8Array;
+  readonly value: Uint8Array;
+}
+
+/** A state machine whose state can be captured and replaced. Checkpoints and log compaction require one. */
+export interface SnapshotStateMachine<Command, Query, Result> extends StateMachine<Command, Query, Result> {
+  /**
+   * Captures the current state in O(1). Later commands must not change the snapshot, and its items must be encoded for `version`, the
+   * active state machine version. The runtime calls it right after applying the log up to a checkpoint's position. Several snapshots may
+   * be alive at once, and the runtime releases each.
+   */
+  createSnapshot(version: number): Snapshot;
+  /**
+   * Returns an empty snapshot, to which the runtime appends items encoded for `version`. `version` is the state machine version that was
+   * active when the original snapshot was taken. The runtime passes only versions that this state machine supports.
+   */
+  emptySnapshot(version: number): Snapshot;
+  /**
+   * Replaces the whole state with the snapshot's, atomically. The runtime calls it between commands, with a snapshot that is verified and
+   * on disk, and releases the snapshot afterwards. An error stops applying on this node, as in `apply`. So does a state whose next snapshot
+   * has another number of items than the installed one.
+   */
+  installSnapshot(snapshot: Snapshot): void;
+  /**
+   * With paging, the runtime calls this in place of `emptySnapshot` and `append`, at every start and install. It returns a snapshot that
+   * reads its items from `view`, and must not change the state. The state machine must release the view when nothing reads it any more.
+   * No command is applied between this call and `installSnapshot`.
+   *
+   * Return null to have the items appended to `emptySnapshot` after all. The view then stays with the runtime.
+   */
+  openSnapshot?(view: CheckpointView, version: number): Snapshot | null;
+  /**
+   * With paging, the memory of the changes that no view holds yet, in bytes. The runtime reads it before each entry, and writes a
+   * checkpoint when it exceeds the limit.
+   */
+  readonly overlayBytes?: number;
+  /**
+   * True if the state outlasts the process, so that a replay without paging would apply commands twice. A node without paging refuses to
+   * start. If the items of such a machine's snapshot throw, or are invalid, its state is rebuilt from a checkpoint.
+   */
+  readonly needsPaging?: boolean;
+}
+
+/** Returns true if the state machine supports snapshots. */
+export function isSnapshotStateMachine<C, Q, R>(
+  machine: StateMachine<C, Q, R>,
+): machine is SnapshotStateMachine<C, Q, R> {
+  return 'createSnapshot' in machine && 'installSnapshot' in machine;
+}

@@ -1,0 +1,203 @@
+import type { Entry } from '../../formats/entry.ts';
+import type { Clock } from '../../ports/clock.ts';
+import type { Hasher } from '../../ports/hasher.ts';
+import type { Logger } from '../../ports/logger.ts';
+import type { Random } from '../../ports/random.ts';
+import type { Cursor, Index, Term } from '../../vocabulary/cursor.ts';
+import type { GroupId, NetworkId, PeerId } from '../../vocabulary/ids.ts';
+import type { StoreCallback } from '../storage/log-store.ts';
+import type { PeerIdentity } from '../transport/transport.ts';
+import type { Anchor, SnapshotView, SnapshotWriter } from './snapshots.ts';
+import type { AnyStateMachine } from './state-sync.ts';
+
+/** A read-only view of the log. */
+export interface LogView {
+  readonly base: Cursor;
+  readonly last: Cursor;
+  /** The inclusive range of entries that can be read now, or null if there are none. */
+  readonly available: { readonly first: Index; readonly last: Index } | null;
+  termAt(index: Index): Term | undefined;
+  /** Reads entries like `GroupLog.read`. The returned frames can be sent to peers unchanged. */
+  read(first: Index, last: Index, maxBytes: number, done: StoreCallback<readonly Entry[]>): void;
+}
+
+/** The group's timing in milliseconds, from which a strategy derives its timeouts. */
+export interface SyncTiming {
+  /** The leader's heartbeat interval. A request unanswered after two intervals is worth sending to another peer as well. */
+  readonly heartbeatMs: number;
+  /** The minimum election timeout. Stop sending requests to a peer that has been silent for this long. */
+  readonly electionMs: number;
+}
+
+/**
+ * The runtime services available to sync providers and sync sessions. A context is revoked when its provider or session ends, and any later
+ * use throws `CONTEXT_REVOKED`. The values that a context returns belong to the group and must not be modified.
+ *
+ * Unlike in mosaik, where this contract comes from, the log is read-only and the runtime validates a session's writes. This is deliberate:
+ * a bug in a strategy must never lose a write.
+ */
+export interface SyncContext<Machine extends AnyStateMachine, Message> {
+  /**
+   * The state machine, for queries and snapshots. A strategy must not call `apply`.
+   *
+   * With paging, this and its snapshots are proxies. A snapshot that is itself an argument of one of their methods arrives as the original.
+   * Their methods and properties throw a retryable `OFFLINE` from a failed read until the repair. With `needsPaging` they also do so
+   * before the first install, and so in `createProvider`. The descriptor, signature, versions, codecs, `freshResults`, `needsPaging` and a
+   * snapshot's `release` are always available.
+   */
+  readonly machine: Readonly<Machine>;
+  readonly log: LogView;
+  /** The position of the newest entry that this node holds and knows to be committed. */
+  readonly committed: Cursor;
+  /** The checkpoints on this node, or null if this node keeps none. */
+  readonly snapshots: SnapshotView | null;
+  readonly localId: PeerId;
+  readonly groupId: GroupId;
+  readonly networkId: NetworkId;
+  /** The peers that currently have a bond (an authenticated channel) with this node, ordered by id. */
+  readonly bonds: readonly PeerIdentity[];
+  readonly clock: Pick<Clock, 'now'>;
+  readonly random: Pick<Random, 'next'>;
+  /** The hasher for verifying checkpoint chunks (parts). */
+  readonly hasher: Hasher;
+  /** A warning with the same text and the same `peer` field is logged at most every ten seconds. */
+  readonly logger: Logger;
+  readonly timing: SyncTiming;
+  /** The maximum encoded size of a message for `sendTo`, in bytes. */
+  readonly maxMessageBytes: number;
+  /** The last known leader, or null. */
+  leader(): PeerId | null;
+  /**
+   * Sends a message on the bulk lane. Returns false, and sends nothing, if there is no bond (peer connection), the peer has not yet
+   * announced its wire
+   * versions of this strategy, there is no common version, or the send queue is full. The runtime calls `poll` when any of these conditions changes.
+   *
+   * @throws RangeError if the message is longer than `maxMessageBytes`.
+   */
+  sendTo(peer: PeerId, message: Message): boolean;
+  /** Sends a message to every connected peer, and returns the peers to which it was sent. */
+  broadcast(message: Message): readonly PeerId[];
+  /**
+   * Starts asynchronous work. When the work settles, the runtime calls `completed(tag, …)` and then `poll`, unless the provider or
+   * session has ended.
+   */
+  start(work: (signal: AbortSignal) => Promise<unknown>, tag: string): void;
+  /** Requests a poll after `ms` milliseconds. Only the earliest pending request counts. */
+  wakeAfter(ms: number): void;
+}
+
+/** The context of a sync provider. */
+export interface SyncProviderContext<Machine extends AnyStateMachine, Message>
+  extends SyncContext<Machine, Message> {
+  /** True if this node leads now. */
+  isLeader(): boolean;
+  /**
+   * Returns the milliseconds that the provider should wait before its next response, or 0. The runtime measures the time that providers
+   * take, and limits that time while this node is busy with its clients. Call this only once per response, because other background work
+   * can start a new pause.
+   */
+  pauseMs?(): number;
+  /** Returns the approximate size of the applied entries after `index`, in bytes, or null if it is unknown. */
+  logBytesAfter?(index: Index): number | null;
+  /**
+   * Proposes a command, or an entry with the strategy's own bytes. This is best effort: the entry may never commit. Returns false, and does
+   * nothing, if this node is not the leader.
+   */
+  feedCommand(entry: { readonly command: unknown } | { readonly bytes: Uint8Array }): boolean;
+}
+
+/** The progress of a sync session. */
+export interface SyncProgress {
+  /** A human-readable phase, such as `asking`, `fetching` or `installing`. */
+  readonly phase: string;
+  readonly bytesDone: number;
+  /** Null while it is not known. */
+  readonly bytesTotal: number | null;
+  readonly partsReused: number;
+  /** The peers that the session is currently fetching from. */
+  readonly peers: readonly PeerId[];
+  /** The number of entries or checkpoint chunks that this session has verified and stored, by the peer that sent them. */
+  readonly sources: ReadonlyMap<PeerId, number>;
+  /** Estimated milliseconds left, or null. */
+  readonly remainingMs: number | null;
+  /** The session's peak memory use for data that was fetched but not yet durable, in bytes. Omit it if it is unknown. */
+  readonly mostHeldBytes?: number | null;
+}
+
+/**
+ * The context of a sync session. The runtime validates every write, and rejects an invalid one with `SYNC_REFUSED`, naming the strategy
+ * and the reason. A rejected write changes nothing, and the session may continue.
+ */
+export interface SyncSessionContext<Machine extends AnyStateMachine, Message>
+  extends SyncContext<Machine, Message> {
+  readonly snapshots: SnapshotWriter | null;
+  /**
+   * The newest checkpoint that a leader has announced during this catch-up, or null if there is none. It advances as newer checkpoints
+   * are announced, and `install` accepts any of the last 1,024 announced checkpoints.
+   */
+  readonly anchor: Anchor | null;
+  /**
+   * True if log entries alone cannot fill the gap, because the leader has compacted them or this node's state is corrupt. The catch-up can
+   * then finish only by installing a checkpoint.
+   */
+  readonly mustInstall: boolean;
+  /** Returns the last known leader. During a sync session a leader is always known, though that node may have failed since. */
+  leader(): PeerId;
+  /** The committed cursor that the session must at least reach. It never moves back. */
+  readonly position: Cursor;
+  /** The highest index that may be fetched from peers. It rises as leaders announce commits, and never falls. */
+  readonly ceiling: Index;
+  /**
+   * The end of the committed prefix that this node holds. The missing entries start right after it. `log.last` may be higher while the log
+   * still holds entries of a deposed leader. The first append removes those, starting at the first index with a conflicting term.
+   */
+  readonly verified: Cursor;
+  /**
+   * Decodes consecutive entry frames received from a peer, and checks everything except where they join the log. The frames must be
+   * complete, from this cluster, with valid checksums and consecutive indices. Each must have the term that the leader's term table gives
+   * for its index, and none may be above the ceiling.
+   *
+   * `append` accepts the returned entries even after a leader change. The bytes still belong to the caller: `append` copies them, and
+   * rejects them if they have changed.
+   *
+   * @throws SmaltiError `SYNC_REFUSED` with the reason. None of the frames can be trusted then. If `details.untold` is set, the peer is not
+   *   at fault: no leader has yet announced the terms from `details.index` on, and none will if `mustInstall` is true.
+   */
+  verify(frames: Uint8Array): readonly Entry[];
+  /**
+   * Appends committed entries. They must start right after `verified` or earlier, and entries already present are skipped. The runtime
+   * checks them as `verify` does, and checks that they continue the log.
+   *
+   * `done` is called once, when the entries are durable or rejected, but never after the session has ended. It reports `SYNC_REFUSED` for
+   * invalid entries, or `STORAGE_FULL`, which ends the session.
+   *
+   * Appends may be pipelined: they become durable in order, and `verified` advances immediately. At most 1,024 appends and 64 MiB of frames
+   * may be in flight, though a single append may be larger. Wait for callbacks before appending more.
+   *
+   * @throws SmaltiError `SYNC_REFUSED` if too many appends are in flight.
+   */
+  append(entries: readonly Entry[], done: StoreCallback): void;
+  /**
+   * Replaces the state with a checkpoint in one durable step. A leader must have announced the checkpoint, and all its chunks (parts) must be in
+   * `snapshots`. Afterwards `verified` is at the checkpoint's log position, or beyond it if the log already held the following entries.
+   * Only one install may
+   * be in flight. `done` is called once, but never after the session has ended.
+   *
+   * Errors:
+   * - `SYNC_REFUSED`. If `details.part` is set, that part is missing or corrupt: fetch it and install again.
+   * - `STORAGE_FULL`, which ends the session.
+   */
+  install(anchor: Anchor, done: StoreCallback): void;
+  /**
+   * Lets the runtime apply all entries up to `at`, which must be verified, durable and not above the ceiling.
+   *
+   * @throws SmaltiError `SYNC_REFUSED` with the reason.
+   */
+  setCommitted(at: Cursor): void;
+  /**
+   * Reports progress. The no-progress deadline is extended when `bytesDone` grows, or when missing entries or chunks become durable. If
+   * nothing becomes durable, reports can extend the deadline by at most twenty times the no-progress timeout. A checkpoint install has
+   * the same time limit.
+   */
+  report(progress: SyncProgress): void;
+}

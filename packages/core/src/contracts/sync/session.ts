@@ -1,0 +1,82 @@
+import type { Cursor } from '../../vocabulary/cursor.ts';
+import type { PeerId } from '../../vocabulary/ids.ts';
+import type { SyncSessionContext } from './contexts.ts';
+import type { Settled } from './provider.ts';
+import type { AnyStateMachine, CannotSync } from './state-sync.ts';
+
+/**
+ * The result of a session's `poll`. `done` ends the session and resumes normal replication. Its value is the durable end of the local
+ * log, which must be at or beyond the session's position. `failed` ends the session with an error.
+ */
+export type SessionPoll = 'pending' | 'again' | { readonly done: Cursor } | { readonly failed: CannotSync };
+
+/** The estimated cost of catching up with one strategy. */
+export interface SyncCost {
+  /** The approximate number of bytes to transfer. */
+  readonly bytes: number;
+  /** A human-readable reason why the strategy cannot be used now, or null if it can. */
+  readonly impossible: string | null;
+}
+
+/**
+ * The context passed to a session's `close`. It lets the session notify peers that they can release the resources that they hold for
+ * this session.
+ */
+export interface SyncFarewell<Message> {
+  /** Like the context's `sendTo`. It is valid only during `close`, and throws `CONTEXT_REVOKED` afterwards. */
+  sendTo(peer: PeerId, message: Message): boolean;
+}
+
+/**
+ * One catch-up attempt on a lagging follower. The runtime calls it under the same rules as a provider. A node runs at most one session per
+ * group.
+ *
+ * The session ends when `poll` returns `done` or `failed`, its no-progress deadline passes, the leader turns out to be able to send the
+ * missing entries itself, the disk is full, or this node is elected. It survives a leader change, because committed entries stay committed.
+ * When
+ * it ends, its context is revoked and the signals of its tasks are aborted.
+ *
+ * If a method throws, the session fails with an error that names the strategy.
+ */
+export interface SyncSession<Machine extends AnyStateMachine, Message> {
+  /**
+   * Advances the session. The runtime calls it before any other method. It calls it again after any other method or context callback, when
+   * `context.wakeAfter` expires,
+   * and when peer connections, send capacity, `position` or `ceiling` change. It has the same budget per event loop turn as a provider's
+   * `poll`. The cursor in
+   * `done` must be on disk: the runtime checks it against the log.
+   */
+  poll(context: SyncSessionContext<Machine, Message>): SessionPoll;
+
+  /**
+   * Returns the cost of catching up with this strategy, or null while that is unknown. A composite strategy calls this method instead of
+   * `poll` until it has chosen one of its child strategies. The method may query peers, but must not start any other work.
+   */
+  estimate?(context: SyncSessionContext<Machine, Message>): SyncCost | null;
+
+  /** Handles a message that the local provider passed on. Called once per message, in the order each peer sent them. */
+  receive(message: Message, sender: PeerId, context: SyncSessionContext<Machine, Message>): void;
+
+  /**
+   * Reports what the leader has sent during the session: `count` entries totalling `bytes`, right after `position`. The runtime buffers
+   * them up to a limit, and appends them with the normal consistency check when the session is done.
+   */
+  buffer?(
+    position: Cursor,
+    count: number,
+    bytes: number,
+    context: SyncSessionContext<Machine, Message>,
+  ): void;
+
+  /** Called when a peer's message could not be decoded and was dropped. */
+  unreadable?(sender: PeerId, context: SyncSessionContext<Machine, Message>): void;
+
+  /** Called once for each task passed to `context.start`, in the order in which they settle, and never after `close`. */
+  completed?(tag: string, outcome: Settled, context: SyncSessionContext<Machine, Message>): void;
+
+  /**
+   * Called once, as the last call, however the session ends. The context is already revoked: use `farewell` to release resources that peers
+   * hold for the session.
+   */
+  close?(farewell: SyncFarewell<Message>): void;
+}

@@ -1,0 +1,62 @@
+import type { PluginDescriptor } from './descriptor.ts';
+
+/**
+ * The rights of a ticket's holder. Everything that is not granted is denied.
+ *
+ * Each list holds patterns. A pattern is a whole name, or a prefix followed by `*`. Locks, job queues and rate limiters each have their own
+ * namespace, whereas collections and topics share one.
+ */
+export interface TicketGrants {
+  /** The collections and keys that the holder may read, watch and mirror, and the topics to which it may subscribe. */
+  readonly read?: readonly string[];
+  /**
+   * The collections and keys that the holder may change, and the topics to which it may publish. This grant implies `read`, because
+   * writes return data.
+   */
+  readonly write?: readonly string[];
+  /** The locks and elections in which the holder may take part. */
+  readonly lock?: readonly string[];
+  /** The job queues to which the holder may add jobs. */
+  readonly put?: readonly string[];
+  /** The job queues whose jobs the holder may take, finish and inspect. */
+  readonly work?: readonly string[];
+  /** The rate limiters that the holder may use and reset. The holder chooses their rates, so this grant is for trusted services. */
+  readonly limit?: readonly string[];
+  /** The node ids under which the holder may join the group. */
+  readonly join?: readonly string[];
+  /** Allows all queries of a custom state machine. */
+  readonly queries?: boolean;
+  /** Allows all commands of a custom state machine. */
+  readonly commands?: boolean;
+  /** Allows every call of a client, including scripts and operations that name no key. It does not include `join`. */
+  readonly all?: boolean;
+}
+
+/** The content of a valid ticket. */
+export interface TicketClaims {
+  /** Identifies the holder, such as a user id. It must not be empty. A renewed ticket must have the same subject and issuer. */
+  readonly subject: string;
+  readonly issuer?: string;
+  /** The time from which the ticket is invalid, in milliseconds since the Unix epoch. The node then ends the holder's connections. */
+  readonly expiresAt: number;
+  readonly grants: TicketGrants;
+}
+
+/**
+ * Verifies tickets, which are scoped, expiring credentials. A node calls `validate` when a client connects or renews its ticket, for each HTTP
+ * request with a ticket, and when a process asks to join. The node enforces the claims.
+ */
+export interface TicketValidator {
+  readonly descriptor: PluginDescriptor;
+  /**
+   * Resolves with the claims of a ticket that is authentic and has not expired. Calls may overlap, and a ticket may be presented many times.
+   *
+   * Rejects with a `SmaltiError` of code `DENIED` if the ticket is invalid. The holder receives the error's message, which must not contain
+   * the ticket.
+   * Any other rejection means that the ticket could not be checked, and the client tries again.
+   *
+   * @param ticket comes from an unauthenticated peer, and has at most 8,192 characters.
+   * @param now the node's wall clock, in milliseconds since the Unix epoch.
+   */
+  validate(ticket: string, now: number): Promise<TicketClaims>;
+}

@@ -1,0 +1,75 @@
+import {
+  ANYTHING,
+  BYTES,
+  FLAG,
+  FUNCTION,
+  fields,
+  listOf,
+  optional,
+  orNull,
+  withShape,
+} from '../../building-blocks/validation/shapes.ts';
+import { MANIFEST } from '../../building-blocks/validation/stored-shapes.ts';
+import { checkDescriptor } from '../../contracts/descriptor.ts';
+import type {
+  Manifest,
+  PartName,
+  SnapshotLease,
+  SnapshotStore,
+} from '../../contracts/storage/snapshot-store.ts';
+import { type GuardPorts, PluginGuard } from './plugin-guard.ts';
+import { type SlowCallPorts, SlowCalls } from './slow-calls.ts';
+import { StoreMethod, watchFaults } from './store-calls.ts';
+
+const PART = orNull(BYTES);
+const LEASE = fields({ release: FUNCTION });
+const NO_LEASE: SnapshotLease = { root: null, renew() {}, release() {} };
+const NO_PART = '0'.repeat(64) as PartName;
+
+/**
+ * Returns a snapshot store that calls `store` and checks all its results, as {@link checkedLogStore} does for a log store. It logs a
+ * warning if a call takes long, because only checkpoints wait for it, and the node would seem healthy.
+ *
+ * @throws PluginMismatch if the descriptor, a property, or the result of `manifests` or `has` is invalid.
+ */
+export function checkedSnapshotStore(store: SnapshotStore, ports: GuardPorts & SlowCallPorts): SnapshotStore {
+  const { descriptor } = store;
+  checkDescriptor(descriptor, 'snapshot-store');
+  const guard = new PluginGuard(descriptor, ports);
+  const durable = guard.property(store, '', 'durable', optional(FLAG))();
+  const slowCalls = new SlowCalls(ports);
+  const method = (key: keyof SnapshotStore): Pick<StoreMethod, 'call'> => {
+    const [inner, name] = [new StoreMethod(guard, store, '', key), guard.nameOf(key)];
+    return { call: (args, done, checked) => inner.call(args, slowCalls.watch(name, done), checked) };
+  };
+  const [get, put, commit] = [method('get'), method('put'), method('commit')];
+  const [drop, close] = [method('drop'), method('close')];
+  const manifests = guard.query(store, '', 'manifests', listOf(MANIFEST), (): readonly Manifest[] => []);
+  const has = guard.query(store, '', 'has', ANYTHING, () => false);
+  const getNow = guard.query(store, '', 'getNow', PART, (): Uint8Array | null => null);
+  const lease = guard.query(store, '', 'lease', LEASE, () => NO_LEASE);
+  // A restore decides by these methods which checkpoints it drops, so wrong ones must be found before.
+  manifests();
+  has(NO_PART);
+  return {
+    descriptor,
+    ...(durable === undefined ? {} : { durable }),
+    manifests,
+    has,
+    get: (name, done) => get.call([name], done, (bytes, method) => withShape(bytes, PART, method, 'gave')),
+    ...(typeof store.getNow === 'function' ? { getNow } : {}),
+    put: (parts, done) => put.call([parts], done),
+    commit: (manifest, done) => commit.call([manifest], done),
+    drop: (anchor, done) => drop.call([anchor], done),
+    lease(root, untilMs) {
+      const held = lease(root, untilMs);
+      return {
+        root,
+        renew: guard.command(held, 'lease.', 'renew'),
+        release: guard.command(held, 'lease.', 'release'),
+      };
+    },
+    onFault: (listener) => watchFaults(guard, store, listener),
+    close: (done) => close.call([], done),
+  };
+}

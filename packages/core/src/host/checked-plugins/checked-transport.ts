@@ -1,0 +1,190 @@
+import { synchronous } from '../../building-blocks/validation/returned-values.ts';
+import {
+  ANYTHING,
+  BYTES,
+  COUNT,
+  FUNCTION,
+  fields,
+  NUMBER,
+  optional,
+  orNull,
+  STRING,
+  shape,
+  withShape,
+} from '../../building-blocks/validation/shapes.ts';
+import { checkDescriptor } from '../../contracts/descriptor.ts';
+import type {
+  Bond,
+  BondEvents,
+  BondPulse,
+  Transport,
+  TransportGroup,
+} from '../../contracts/transport/transport.ts';
+import { SmaltiError } from '../../errors/smalti-error.ts';
+import { failureOf, type GuardPorts, methodOf, PluginGuard } from './plugin-guard.ts';
+
+const GROUP = fields({ close: FUNCTION });
+const PEER = fields({
+  id: STRING,
+  incarnation: STRING,
+  boot: STRING,
+  cluster: orNull(STRING),
+  address: STRING,
+});
+const PULSE = fields({ heardAt: NUMBER, answeredAt: NUMBER });
+const BOND = fields({ peer: PEER, group: STRING, protocol: COUNT, pulse: optional(PULSE) });
+const LANE = shape("'control' or 'bulk'", (lane) => lane === 'control' || lane === 'bulk');
+const REASON = fields({ code: STRING, detail: STRING });
+const REFUSAL = fields({ code: STRING, detail: STRING, address: STRING });
+/** The runtime tests the result of `send` for truth, so a missing result would mean a queue that is always full. */
+const QUEUED = shape('a boolean', (result) => result !== undefined);
+
+/**
+ * Returns a transport that calls `transport`, and checks its results and the arguments of its events. Calls and events are passed on
+ * without delay.
+ *
+ * @param onViolation receives an error that names the first missing method, throw, rejection or value of the wrong shape. It is called at
+ *   the end of that event loop turn. `attach` throws such an error instead, and `close` rejects with it.
+ * @throws PluginMismatch if the descriptor or a property is invalid.
+ */
+export function checkedTransport(
+  transport: Transport,
+  ports: GuardPorts,
+  onViolation: (error: SmaltiError) => void,
+): Transport {
+  const { descriptor } = transport;
+  checkDescriptor(descriptor, 'transport');
+  const guard = new PluginGuard(descriptor, ports);
+  const address = guard.property(transport, '', 'address', STRING);
+  const reachedWithinMs = guard.property(transport, '', 'reachedWithinMs', optional(NUMBER));
+  const maxMessageBytes = guard.property(transport, '', 'maxMessageBytes', NUMBER);
+  guard.listen(onViolation);
+  /** Calls a method whose callers handle errors. The errors that its contract allows stay as they are. */
+  const call = (key: keyof Transport, ...args: unknown[]): unknown => {
+    try {
+      return methodOf(transport, key, guard.nameOf(key)).apply(transport, args);
+    } catch (error) {
+      throw error instanceof RangeError || error instanceof SmaltiError
+        ? error
+        : failureOf(guard.nameOf(key), error);
+    }
+  };
+  return {
+    descriptor,
+    get address() {
+      return address();
+    },
+    get reachedWithinMs() {
+      // An optional property cannot be declared as a getter that returns undefined.
+      return reachedWithinMs() as number;
+    },
+    get maxMessageBytes() {
+      return maxMessageBytes();
+    },
+    ...(transport.isPlace ? { isPlace: guard.query(transport, '', 'isPlace', ANYTHING, () => true) } : {}),
+    ...(transport.hasMovedFrom
+      ? { hasMovedFrom: guard.query(transport, '', 'hasMovedFrom', ANYTHING, () => false) }
+      : {}),
+    attach(credentials, events) {
+      const [name, bondOf] = [guard.nameOf('attach'), checkedBonds(guard)];
+      const group = synchronous(call('attach', credentials, checkedEvents(events, bondOf, guard)), name);
+      return checkedGroup(withShape(group, GROUP, name) as TransportGroup, bondOf, guard);
+    },
+    close() {
+      try {
+        return Promise.resolve(call('close') as Promise<void>);
+      } catch (error) {
+        return Promise.reject(error);
+      }
+    },
+  };
+}
+
+/** Returns the same checked bond for each use of a bond, or null after a violation. */
+type BondOf = (bond: Bond, event: string) => Bond | null;
+
+function checkedGroup(group: TransportGroup, bondOf: BondOf, guard: PluginGuard): TransportGroup {
+  return {
+    get bonds() {
+      return group.bonds.flatMap((bond) => bondOf(bond, 'bonded') ?? []);
+    },
+    dial: guard.command(group, 'group.', 'dial'),
+    undial: guard.command(group, 'group.', 'undial'),
+    ...(group.nodeAt ? { nodeAt: guard.query(group, 'group.', 'nodeAt', optional(STRING), () => null) } : {}),
+    close: guard.command(group, 'group.', 'close'),
+  };
+}
+
+/** An event with an invalid argument is dropped, and so are all later events, because the runtime relies on their order. */
+function checkedEvents(events: BondEvents, bondOf: BondOf, guard: PluginGuard): BondEvents {
+  return {
+    bonded(given) {
+      const bond = bondOf(given, 'bonded');
+      if (bond !== null) events.bonded(bond);
+    },
+    message(given, lane, bytes) {
+      const bond = bondOf(given, 'message');
+      if (bond !== null && guard.accepts('message', lane, LANE) && guard.accepts('message', bytes, BYTES))
+        events.message(bond, lane, bytes);
+    },
+    writable(given, lane) {
+      const bond = bondOf(given, 'writable');
+      if (bond !== null && guard.accepts('writable', lane, LANE)) events.writable(bond, lane);
+    },
+    objected(given) {
+      const bond = bondOf(given, 'objected');
+      if (bond !== null) events.objected?.(bond);
+    },
+    unbonded(given, reason) {
+      const bond = bondOf(given, 'unbonded');
+      if (bond !== null && guard.accepts('unbonded', reason, REASON)) events.unbonded(bond, reason);
+    },
+    refused(refusal) {
+      if (guard.violation === null && guard.accepts('refused', refusal, REFUSAL)) events.refused(refusal);
+    },
+  };
+}
+
+function checkedBonds(guard: PluginGuard): BondOf {
+  const known = new WeakMap<Bond, Bond>();
+  return (bond, event) => {
+    if (guard.violation !== null) return null;
+    let checked = known.get(bond) ?? null;
+    if (checked === null && guard.accepts(event, bond, BOND)) {
+      checked = checkedBond(bond, guard);
+      known.set(bond, checked);
+    }
+    return checked;
+  };
+}
+
+function checkedBond(bond: Bond, guard: PluginGuard): Bond {
+  const { peer, group, protocol, pulse } = bond;
+  const send: Bond['send'] = guard.query(bond, 'bond.', 'send', QUEUED, () => false);
+  return {
+    peer,
+    group,
+    protocol,
+    pulse: pulse ? checkedPulse(pulse, guard) : undefined,
+    send: (lane, bytes, topic) => guard.violation === null && send(lane, bytes, topic),
+    queued: guard.query(bond, 'bond.', 'queued', NUMBER, () => 0),
+    close: guard.command(bond, 'bond.', 'close'),
+  };
+}
+
+function checkedPulse(pulse: BondPulse, guard: PluginGuard): BondPulse {
+  const heardAt = guard.property(pulse, 'pulse.', 'heardAt', NUMBER);
+  const answeredAt = guard.property(pulse, 'pulse.', 'answeredAt', NUMBER);
+  return {
+    beat: guard.command(pulse, 'pulse.', 'beat'),
+    still: guard.command(pulse, 'pulse.', 'still'),
+    confirm: guard.command(pulse, 'pulse.', 'confirm'),
+    object: guard.command(pulse, 'pulse.', 'object'),
+    get heardAt() {
+      return heardAt();
+    },
+    get answeredAt() {
+      return answeredAt();
+    },
+  };
+}

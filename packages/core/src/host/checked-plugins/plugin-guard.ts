@@ -1,0 +1,161 @@
+import { isThenable, missingMethod, synchronous } from '../../building-blocks/validation/returned-values.ts';
+import { type Shape, withShape } from '../../building-blocks/validation/shapes.ts';
+import { type PluginDescriptor, PluginMismatch } from '../../contracts/descriptor.ts';
+import type { SmaltiError } from '../../errors/smalti-error.ts';
+import { messageOf } from '../../errors/smalti-error.ts';
+import type { Clock, Scheduler } from '../../ports/clock.ts';
+
+/** The ports that the checks of a plugin use. They use them only for a plugin that departs from its contract. */
+export interface GuardPorts {
+  readonly clock: Pick<Clock, 'setTimer'>;
+  readonly scheduler: Pick<Scheduler, 'endOfTurn'>;
+}
+
+/**
+ * Makes the synchronous calls to one plugin, and keeps its first violation of the contract.
+ *
+ * The runtime calls plugins from timers and I/O callbacks, where a throw would end the process. So once there is a listener, a violation
+ * goes to it at the end of the event loop turn, and the caller gets a harmless fallback value. Until then, a violation is thrown.
+ */
+export class PluginGuard {
+  readonly ports: GuardPorts;
+  readonly #plugin: string;
+  #listener: ((error: SmaltiError) => void) | null = null;
+  #violation: SmaltiError | null = null;
+
+  constructor({ name }: Pick<PluginDescriptor, 'name'>, ports: GuardPorts) {
+    this.#plugin = name;
+    this.ports = ports;
+  }
+
+  get violation(): SmaltiError | null {
+    return this.#violation;
+  }
+
+  /** Returns the name of a method or property for messages. */
+  nameOf(member: string): string {
+    return `${member} of ${this.#plugin}`;
+  }
+
+  listen(listener: (error: SmaltiError) => void): void {
+    this.#listener = listener;
+    if (this.#violation !== null) this.#report(this.#violation);
+  }
+
+  /** Records a violation, unless there is an earlier one. */
+  violated(error: SmaltiError): void {
+    if (this.#violation !== null) return;
+    this.#violation = error;
+    this.#report(error);
+  }
+
+  /**
+   * Returns a function that calls a synchronous method of `target`, and checks its result.
+   *
+   * @param owner precedes the method's name in messages, such as `bond.`.
+   * @param fallback is returned after a violation.
+   */
+  query<Args extends unknown[], T>(
+    target: object,
+    owner: string,
+    key: string,
+    wanted: Shape,
+    fallback: () => T,
+  ): (...args: Args) => T {
+    const name = this.nameOf(owner + key);
+    return (...args) => {
+      try {
+        return withShape(
+          synchronous(methodOf(target, key, name).apply(target, args), name),
+          wanted,
+          name,
+        ) as T;
+      } catch (error) {
+        this.#refuse(name, error);
+        return fallback();
+      }
+    };
+  }
+
+  /** Returns a function that calls a method without a result. The method may be asynchronous, but must not reject. */
+  command<Args extends unknown[]>(target: object, owner: string, key: string): (...args: Args) => void {
+    const name = this.nameOf(owner + key);
+    return (...args) => {
+      try {
+        const result = methodOf(target, key, name).apply(target, args);
+        if (isThenable(result)) result.then(undefined, (error) => this.violated(failureOf(name, error)));
+      } catch (error) {
+        this.#refuse(name, error);
+      }
+    };
+  }
+
+  /**
+   * Returns a function that reads a property, and gives its last valid value after a violation.
+   *
+   * @throws PluginMismatch if the property is invalid now.
+   */
+  property<Target extends object, Key extends keyof Target & string>(
+    target: Target,
+    owner: string,
+    key: Key,
+    wanted: Shape,
+  ): () => Target[Key] {
+    const name = this.nameOf(owner + key);
+    let valid = attempt(name, () => withShape(target[key], wanted, name, 'has'));
+    return () => {
+      try {
+        const value = target[key];
+        // Unlike an object, a number that was valid cannot have become invalid.
+        if (typeof value !== 'number' || value !== valid) valid = withShape(value, wanted, name, 'has');
+      } catch (error) {
+        this.#refuse(name, error);
+      }
+      return valid;
+    };
+  }
+
+  /** Returns true if an argument that the plugin has passed to `callback` is valid. */
+  accepts(callback: string, argument: unknown, wanted: Shape): boolean {
+    if (wanted(argument) === null) return true;
+    try {
+      withShape(argument, wanted, this.#plugin, `called ${callback} with`);
+    } catch (error) {
+      this.violated(failureOf(callback, error));
+    }
+    return false;
+  }
+
+  #refuse(name: string, thrown: unknown): void {
+    const error = failureOf(name, thrown);
+    this.violated(error);
+    if (this.#listener === null) throw error;
+  }
+
+  #report(error: SmaltiError): void {
+    if (this.#listener !== null) this.ports.scheduler.endOfTurn(() => this.#listener?.(error));
+  }
+}
+
+/** Looks a method up at each call, because a plugin may lack one that is never needed. @throws PluginMismatch if it is missing. */
+export function methodOf(target: object, key: string, name: string): (...args: unknown[]) => unknown {
+  const method: unknown = Reflect.get(target, key);
+  if (typeof method !== 'function') throw missingMethod(name);
+  return method as (...args: unknown[]) => unknown;
+}
+
+/** Runs plugin code. @throws PluginMismatch naming the method, whatever the code throws. */
+export function attempt<T>(method: string, work: () => T): T {
+  try {
+    return work();
+  } catch (error) {
+    throw failureOf(method, error);
+  }
+}
+
+/** Returns the error for a method that has thrown or rejected, although its contract does not allow that. */
+export function failureOf(method: string, error: unknown): SmaltiError {
+  if (error instanceof PluginMismatch) return error;
+  const text = `${method} failed: ${messageOf(error)}`;
+  return new PluginMismatch('PLUGIN_MISMATCH', text, { cause: error, details: { method } });
+}

@@ -1,0 +1,52 @@
+import type { StoreCallback } from '../../contracts/storage/log-store.ts';
+import type { Clock, Timer } from '../../ports/clock.ts';
+import type { Logger } from '../../ports/logger.ts';
+
+/** A call is reported when it has been pending for this long. */
+const SLOW_CALL_MS = 10_000;
+
+export interface SlowCallPorts {
+  readonly clock: Pick<Clock, 'now' | 'setTimer'>;
+  readonly logger: Pick<Logger, 'warn'>;
+}
+
+/** Warns of the calls of a store that do not call `done`. All pending calls share one timer. */
+export class SlowCalls {
+  readonly #ports: SlowCallPorts;
+  /** The pending calls that have not been reported, oldest first. */
+  readonly #pending = new Set<{ readonly method: string; readonly dueAt: number }>();
+  #timer: Timer | null = null;
+
+  constructor(ports: SlowCallPorts) {
+    this.#ports = ports;
+  }
+
+  /** Starts to watch a call, and returns the callback to pass in place of `done`. */
+  watch<T>(method: string, done: StoreCallback<T>): StoreCallback<T> {
+    const { clock } = this.#ports;
+    const call = { method, dueAt: clock.now() + SLOW_CALL_MS };
+    this.#pending.add(call);
+    this.#timer ??= clock.setTimer(SLOW_CALL_MS, () => this.#report());
+    return (error, value) => {
+      this.#pending.delete(call);
+      if (this.#pending.size === 0) {
+        this.#timer?.cancel();
+        this.#timer = null;
+      }
+      done(error, value);
+    };
+  }
+
+  #report(): void {
+    const { clock, logger } = this.#ports;
+    const now = clock.now();
+    const slow = [...this.#pending].filter(({ dueAt }) => dueAt <= now);
+    for (const call of slow) this.#pending.delete(call);
+    const [next] = this.#pending;
+    this.#timer = next === undefined ? null : clock.setTimer(next.dueAt - now, () => this.#report());
+    for (const method of new Set(slow.map((call) => call.method))) {
+      const text = `${method} has not called done after ${SLOW_CALL_MS} ms: check the disk, and that the store calls done on every path`;
+      logger.warn(text, { method });
+    }
+  }
+}

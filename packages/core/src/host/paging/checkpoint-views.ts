@@ -1,0 +1,249 @@
+import { DamagedPart } from '../../building-blocks/checkpoint/damaged-part.ts';
+import { type CheckpointFormat, DEFAULT_CHECKPOINT_FORMAT } from '../../building-blocks/checkpoint/format.ts';
+import type { Subtree } from '../../building-blocks/checkpoint/outline.ts';
+import type { CheckpointRoot } from '../../building-blocks/checkpoint/root.ts';
+import { StateSection } from '../../building-blocks/checkpoint/state-sections.ts';
+import { type StoredBase, StoredSpan } from '../../building-blocks/checkpoint/unchanged.ts';
+import { openRoot } from '../../building-blocks/checkpoint/verify.ts';
+import { describeType, isBytes } from '../../building-blocks/validation/returned-values.ts';
+import type { CheckpointView, ItemChange, KeyPosition } from '../../contracts/machine/checkpoint-view.ts';
+import type { SnapshotItem, SnapshotSpan } from '../../contracts/machine/state-machine.ts';
+import type { PartName, SnapshotLease, SnapshotStore } from '../../contracts/storage/snapshot-store.ts';
+import type { Hasher } from '../../ports/hasher.ts';
+import { ChunkCache } from './chunk-cache.ts';
+import { StoredSubtree } from './stored-subtree.ts';
+import { type ChunkSource, type NodeRef, StoredTree } from './stored-tree.ts';
+import { changesBetween } from './tree-changes.ts';
+
+const NO_ITEMS = { top: null, items: 0, bytes: 0 } as const;
+
+/** The dependencies of {@link CheckpointViews}. */
+export interface CheckpointViewsDeps {
+  readonly store: Pick<SnapshotStore, 'lease' | 'manifests'> & Required<Pick<SnapshotStore, 'getNow'>>;
+  readonly hasher: Hasher;
+  /** The limit of the cache that all views share, in bytes. */
+  readonly cacheBytes: number;
+}
+
+/** A checkpoint whose chunks are all in the store. */
+export interface StoredCheckpoint {
+  readonly name: PartName;
+  readonly root: CheckpointRoot;
+}
+
+/** Opens the views of one store's checkpoints. It owns their cache, and records when one of them fails to read a chunk. */
+export class CheckpointViews {
+  /** Called during the read that finds damage, which may be within a call of the state machine. */
+  onDamage: () => void = () => {};
+  /** The format of the checkpoint that was opened last, or null. */
+  format: CheckpointFormat | null = null;
+  readonly #deps: CheckpointViewsDeps;
+  readonly #source: ChunkSource;
+  readonly #open = new Set<StoredView>();
+  #damage: DamagedPart | null = null;
+  #coldReads = 0;
+
+  constructor(deps: CheckpointViewsDeps) {
+    this.#deps = deps;
+    this.#source = {
+      hasher: deps.hasher,
+      cache: new ChunkCache(deps.cacheBytes),
+      read: (name) => {
+        this.#coldReads += 1;
+        return deps.store.getNow(name);
+      },
+      damaged: (error) => this.report(error),
+    };
+  }
+
+  /** The last failed read since {@link repair}, or null. While it is set, the state that the views belong to cannot be trusted. */
+  get damage(): DamagedPart | null {
+    return this.#damage;
+  }
+
+  /** The memory that the cache uses, in bytes. */
+  get cachedBytes(): number {
+    return this.#source.cache.bytes;
+  }
+
+  /** The number of chunks that were read from the store. */
+  get coldReads(): number {
+    return this.#coldReads;
+  }
+
+  /** Records that a chunk of the state is damaged or missing. */
+  report(error: DamagedPart): void {
+    this.#damage = error;
+    this.onDamage();
+  }
+
+  /**
+   * Opens a view of a checkpoint, or of the empty state if it is null. The view reads nothing yet, and leases the checkpoint until it is
+   * released.
+   *
+   * @param isRepair true if `changesSince` must return null, as it does while there is damage.
+   */
+  open(checkpoint: StoredCheckpoint | null, isRepair = false): CheckpointView {
+    const view: StoredView = new StoredView(checkpoint, this.#treeOf(checkpoint?.root ?? null), {
+      lease: (root) => this.#deps.store.lease(root, Number.MAX_SAFE_INTEGER),
+      earlier: isRepair || this.#damage !== null ? () => null : (root) => this.#earlier(root),
+      failed: (error) => this.report(error),
+      released: () => this.#open.delete(view),
+    });
+    this.#open.add(view);
+    this.format = checkpoint?.root.format ?? this.format;
+    return view;
+  }
+
+  /** Reads a checkpoint's root. Returns null if that chunk is missing or damaged, which is not recorded as damage. */
+  find(name: PartName): StoredCheckpoint | null {
+    const bytes = this.#source.read(name);
+    try {
+      return bytes === null ? null : { name, root: openRoot(name, bytes, this.#deps.hasher) };
+    } catch (error) {
+      if (error instanceof DamagedPart) return null;
+      throw error;
+    }
+  }
+
+  /**
+   * Forgets the damage, and runs `install`, which must replace the state with `view`. If there was damage, the other views are then
+   * released. They may still need the lost chunk, and each read of it would start another repair.
+   */
+  repair(view: CheckpointView, install: () => void): void {
+    const stale = this.#damage === null ? [] : [...this.#open].filter((each) => each !== view);
+    this.#damage = null;
+    try {
+      install();
+    } finally {
+      for (const each of stale) each.release();
+    }
+  }
+
+  /** Releases all views. */
+  close(): void {
+    for (const view of this.#open) view.release();
+  }
+
+  /** Returns the tree of a checkpoint that is known to be complete, or null. */
+  #earlier(name: PartName | null): StoredTree | null {
+    if (name === null) return this.#treeOf(null);
+    const isKept = ({ root }: { readonly root: PartName | null }): boolean => root === name;
+    const found = [...this.#deps.store.manifests(), ...this.#open].some(isKept) ? this.find(name) : null;
+    return found === null ? null : this.#treeOf(found.root);
+  }
+
+  #treeOf(root: CheckpointRoot | null): StoredTree {
+    const section = root?.sections.find(({ name }) => name === StateSection.machine);
+    return new StoredTree(section ?? NO_ITEMS, root?.format ?? DEFAULT_CHECKPOINT_FORMAT, this.#source);
+  }
+}
+
+interface ViewOwner {
+  lease(root: PartName): SnapshotLease;
+  earlier(root: PartName | null): StoredTree | null;
+  failed(error: DamagedPart): void;
+  released(): void;
+}
+
+class StoredView implements CheckpointView, StoredBase {
+  readonly root: PartName | null;
+  readonly length: number;
+  readonly format: CheckpointFormat;
+  readonly time: number;
+  readonly #owner: ViewOwner;
+  readonly #leases = new Set<SnapshotLease>();
+  /** Null after the release. */
+  #tree: StoredTree | null;
+
+  constructor(checkpoint: StoredCheckpoint | null, tree: StoredTree, owner: ViewOwner) {
+    this.root = checkpoint?.name ?? null;
+    this.length = tree.length;
+    this.format = tree.format;
+    this.time = checkpoint?.root.time ?? 0;
+    this.#tree = tree;
+    this.#owner = owner;
+    this.#lease(this.root);
+  }
+
+  get isReleased(): boolean {
+    return this.#tree === null;
+  }
+
+  seek(key: Uint8Array): KeyPosition {
+    if (!isBytes(key))
+      throw new TypeError(`the key of seek is ${describeType(key)}, but must be a Uint8Array`);
+    return this.#read((tree) => tree.seek(key));
+  }
+
+  items(from: number, to: number): readonly SnapshotItem[] {
+    this.#checkRange(from, to);
+    return this.#read((tree) => tree.items(from, to));
+  }
+
+  span(from: number, to: number): SnapshotSpan {
+    this.#checkRange(from, to);
+    return new StoredSpan(this, from, to - from);
+  }
+
+  top(): Subtree {
+    const tree = this.#readable();
+    return new StoredSubtree(tree, tree.top as NodeRef);
+  }
+
+  changesSince(root: PartName | null): Iterable<ItemChange> | null {
+    this.#readable();
+    const earlier = this.#owner.earlier(root);
+    return earlier === null ? null : this.#changes(earlier, this.#lease(root));
+  }
+
+  release(): void {
+    this.#tree = null;
+    for (const lease of this.#leases) lease.release();
+    this.#leases.clear();
+    this.#owner.released();
+  }
+
+  *#changes(earlier: StoredTree, lease: SnapshotLease | null): Generator<ItemChange, void> {
+    try {
+      const changes = changesBetween(earlier, this.#readable());
+      for (
+        let next = this.#read(() => changes.next());
+        next.done !== true;
+        next = this.#read(() => changes.next())
+      )
+        yield next.value;
+    } finally {
+      if (lease !== null && this.#leases.delete(lease)) lease.release();
+    }
+  }
+
+  #lease(root: PartName | null): SnapshotLease | null {
+    const lease = root === null ? null : this.#owner.lease(root);
+    if (lease !== null) this.#leases.add(lease);
+    return lease;
+  }
+
+  /** Any failure, such as that of an allocation, is one of this node alone, and must not reach a command as an ordinary error. */
+  #read<T>(read: (tree: StoredTree) => T): T {
+    const tree = this.#readable();
+    try {
+      return read(tree);
+    } catch (error) {
+      if (!(error instanceof DamagedPart))
+        this.#owner.failed(new DamagedPart(this.root as PartName, String(error), error));
+      throw error;
+    }
+  }
+
+  #readable(): StoredTree {
+    if (this.#tree === null) throw new Error(`the view of the checkpoint ${this.root} was released`);
+    return this.#tree;
+  }
+
+  #checkRange(from: number, to: number): void {
+    if (Number.isInteger(from) && Number.isInteger(to) && from >= 0 && from <= to && to <= this.length)
+      return;
+    throw new RangeError(`invalid range ${from} to ${to}: the view has ${this.length} items`);
+  }
+}

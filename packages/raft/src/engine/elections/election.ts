@@ -1,0 +1,237 @@
+import { type Cursor, EntryKind, type Index, type MemberKey, type Term } from '@smalti/core';
+import type { PreVote, Vote, VoteReply } from '../messages.ts';
+import { nextStamp, stageEntries } from '../persistence.ts';
+import { isBoundByLease, leaderIsAlive } from '../reads/lease.ts';
+import { forgetReads } from '../reads/reads.ts';
+import { broadcastAppends, newPeer, trackedPeers } from '../replication/replication.ts';
+import { type Core, diskIsStalled, isSelfVoter, note, resetElectionTimer, send } from '../state/core.ts';
+import { hasQuorum, quorumIsLost, votersOf } from '../state/quorum.ts';
+import { endSession, forgetKept } from '../sync-session/session-state.ts';
+import { boundClock } from '../time/calendar.ts';
+import { forgetClocks, noteClock } from '../time/group-time.ts';
+import { excuseDowntime } from '../time/time-jumps.ts';
+import { stepDownBackoffMs } from '../timing.ts';
+import { isDoubtful, neededBy, standsIn } from './doubt.ts';
+import { beginMeasuring, noteSuccession } from './slow-leader.ts';
+import { isResponsive, successors } from './transfer.ts';
+
+/**
+ * How long an install that reads no chunk may keep a sole voter from campaigning, in milliseconds. It must end before the sync session's
+ * own limit for an install (630 s), or each retry of a hung install would postpone the campaign again.
+ */
+const MAX_INSTALL_PAUSE_MS = 600_000;
+
+/** Becomes a follower in `term`. `leader` is the leader of that term, if it is known (Raft §5.1). */
+export function becomeFollower(core: Core, term: Term, leader: MemberKey | null): void {
+  const newTerm = term > core.term;
+  if (newTerm) {
+    core.term = term;
+    core.vote = null;
+    core.disk.hardDirty = true;
+  }
+  if (newTerm || leader !== core.leader || core.role !== 'follower') {
+    if (core.role === 'leader') core.peers.clear();
+    core.transfer = null;
+    core.role = 'follower';
+    core.leader = leader;
+    core.votes.clear();
+    // Entries that a sync session fetched, and those up to the log's base, are committed, so every leader has them.
+    const fetched = core.session?.end.index ?? 0;
+    core.verified = Math.max(core.commit, core.log.base.index, fetched) as Index;
+    forgetKept(core);
+    core.matchedCommit = 0 as Index;
+    core.announced = 0 as Index;
+    // Committed entries always match, so acknowledging them would not answer the leader's first probe.
+    core.acked = core.commit;
+    core.ackOwed = false;
+    core.heartbeatAt = core.observersAt = core.commitAt = Number.POSITIVE_INFINITY;
+    forgetReads(core);
+    resetElectionTimer(core);
+  }
+}
+
+/** Gives up leadership or a campaign, without a successor and without changing the term. */
+export function stepDown(core: Core, why: string, level: 'info' | 'warn' = 'warn'): void {
+  note(core, level, `stepping down as leader of term ${core.term}: ${why}`);
+  becomeFollower(core, core.term, null);
+  // Let other nodes campaign first, because the reason for stepping down may persist.
+  core.electionAt = Math.max(core.electionAt, core.now + stepDownBackoffMs(core.options));
+}
+
+/** Stops this node from leading and campaigning, or lets it campaign again if `reason` is null. */
+export function suspend(core: Core, reason: string | null): void {
+  core.suspended = reason !== null;
+  if (reason !== null && core.role !== 'follower') stepDown(core, reason);
+}
+
+/** Keeps a sole voter from campaigning during its session's install, or else for as long as after a step-down. */
+export function postponeCampaign(core: Core, epoch: number, isInstalling: boolean): void {
+  if (core.session?.epoch !== epoch) return;
+  core.session.busyUntil = core.now + (isInstalling ? MAX_INSTALL_PAUSE_MS : stepDownBackoffMs(core.options));
+}
+
+/** The configuration may have changed since the campaign was postponed, so it is checked here. */
+function isCampaignPostponed({ now, session, log, options }: Core): boolean {
+  return (
+    now < (session?.busyUntil ?? now) && votersOf(log.configuration).every((key) => key === options.self)
+  );
+}
+
+/** Steps down for lack of a quorum. No warning is logged if the missing voters were stopped cleanly, as when the whole group stops. */
+export function loseQuorum(core: Core): void {
+  const hasDeparted = (key: MemberKey): boolean => core.peers.get(key)?.departed === true;
+  const isExplained = hasQuorum(core.log.configuration, (key) => isResponsive(core, key) || hasDeparted(key));
+  if (isExplained) stepDown(core, 'too many voters have been stopped', 'info');
+  else stepDown(core, 'no contact with a quorum of voters for an election timeout');
+}
+
+/**
+ * Steps down immediately. If a voter has this node's whole log, that voter is asked to campaign at once, which saves an election
+ * timeout.
+ */
+export function handOver(core: Core, why: string): void {
+  if (core.role === 'leader') {
+    const ready = (key: MemberKey): boolean => (core.peers.get(key)?.match ?? 0) >= core.log.last.index;
+    const [best] = successors(core, ready);
+    if (best !== undefined) send(core, best, { type: 'timeout-now', term: core.term });
+  }
+  stepDown(core, why);
+}
+
+/** Handles an election timeout by starting a pre-vote, so that a node that cannot win disrupts no leader (Thesis §9.6). */
+export function campaign(core: Core): void {
+  resetElectionTimer(core);
+  const mayLead = isSelfVoter(core) || standsIn(core);
+  if (core.suspended || isCampaignPostponed(core)) return;
+  if (!mayLead || core.disk.full || diskIsStalled(core)) {
+    if (core.role !== 'follower') becomeFollower(core, core.term, null);
+    core.leader = null;
+    return;
+  }
+  if (core.term + 1 >= Number.MAX_SAFE_INTEGER) return;
+  core.role = 'pre-candidate';
+  core.leader = null;
+  core.votes.clear();
+  forgetReads(core);
+  core.votes.set(core.options.self, isDoubtful(core) ? 'doubtful' : 'granted');
+  ask(core, { type: 'pre-vote', term: (core.term + 1) as Term, last: core.log.last });
+  countVotes(core);
+}
+
+/** Starts an election at the leader's request. */
+export function takeOver(core: Core): void {
+  core.leader = null;
+  forgetReads(core);
+  startElection(core, true);
+  noteSuccession(core);
+}
+
+function startElection(core: Core, transfer = false): void {
+  core.role = 'candidate';
+  core.term = (core.term + 1) as Term;
+  core.vote = core.options.self;
+  core.disk.hardDirty = true;
+  core.votes.clear();
+  forgetClocks(core);
+  resetElectionTimer(core);
+  ask(core, { type: 'vote', term: core.term, last: core.log.last, transfer });
+}
+
+function ask(core: Core, question: PreVote | Vote): void {
+  for (const member of neededBy(core)) {
+    if (member !== core.options.self) send(core, member, question);
+  }
+}
+
+/** Counts this node's own vote once it is on disk, like any other vote. */
+export function countOwnVote(core: Core): void {
+  if (core.role !== 'candidate' || core.disk.hardDirty || core.disk.durableSeq < core.disk.hardSeq) return;
+  if (core.votes.has(core.options.self)) return;
+  core.votes.set(core.options.self, isDoubtful(core) ? 'doubtful' : 'granted');
+  countVotes(core);
+}
+
+/** Returns true if a log that ends at `last` is at least as up to date as ours (Raft §5.4.1). */
+function isUpToDate(core: Core, last: Cursor): boolean {
+  const ours = core.log.last;
+  return last.term > ours.term || (last.term === ours.term && last.index >= ours.index);
+}
+
+export function handlePreVote(core: Core, from: MemberKey, message: PreVote): void {
+  const isWanted = message.term > core.term && !leaderIsAlive(core);
+  const granted = isWanted && isUpToDate(core, message.last);
+  if (isWanted && !granted) core.rejectedPreVoteAt = core.now;
+  const term = granted ? message.term : core.term;
+  send(core, from, { type: 'pre-vote-reply', term, granted, doubtful: isDoubtful(core) });
+}
+
+/** Handles a vote request of our own term. The caller has already adopted a higher term, or rejected a lower one. */
+export function handleVote(core: Core, from: MemberKey, message: Vote): void {
+  const free = core.vote === from || (core.vote === null && core.leader === null);
+  // A leader that transfers leadership has given up its lease.
+  const isFree = free && (message.transfer || !isBoundByLease(core));
+  const granted = message.term === core.term && isFree && isUpToDate(core, message.last);
+  if (granted) {
+    if (core.vote === null) {
+      core.vote = from;
+      core.disk.hardDirty = true;
+    }
+    resetElectionTimer(core);
+  }
+  send(core, from, { type: 'vote-reply', term: core.term, granted, doubtful: isDoubtful(core) });
+}
+
+export function handleVoteReply(core: Core, from: MemberKey, message: VoteReply): void {
+  if (message.type === 'vote-reply') noteClock(core, from, message.clock);
+  const wanted = message.type === 'pre-vote-reply' ? 'pre-candidate' : 'candidate';
+  if (core.role !== wanted) return;
+  const asked = wanted === 'pre-candidate' ? core.term + 1 : core.term;
+  if (message.granted && message.term !== asked) return;
+  // Only a granted vote is certain to answer this election's request.
+  if (message.type === 'vote-reply' && message.granted)
+    boundClock(core, from, message.clock, core.clocks.electionAt);
+  core.votes.set(from, message.granted ? (message.doubtful ? 'doubtful' : 'granted') : 'refused');
+  countVotes(core);
+}
+
+/**
+ * A candidate wins with a quorum of votes that are not marked as doubtful, or with all votes. A unanimous election cannot miss a
+ * committed entry that one of the nodes in `neededBy` still has. It can miss one that only other nodes have, if a loss of data spans a
+ * change of the voters; docs/internals/quorums.md lists those cases.
+ */
+function countVotes(core: Core): void {
+  const { configuration } = core.log;
+  const sure = (key: MemberKey): boolean => core.votes.get(key) === 'granted';
+  const any = (key: MemberKey): boolean => sure(key) || core.votes.get(key) === 'doubtful';
+  if (hasQuorum(configuration, sure) || neededBy(core).every(any)) {
+    if (core.role === 'pre-candidate') startElection(core);
+    else becomeLeader(core);
+  } else if (quorumIsLost(configuration, (key) => core.votes.get(key) === 'refused')) {
+    becomeFollower(core, core.term, null);
+  }
+}
+
+function becomeLeader(core: Core): void {
+  core.role = 'leader';
+  core.leader = core.options.self;
+  endSession(core, 'elected');
+  core.votes.clear();
+  core.peers.clear();
+  core.doubtEnds = null;
+  core.transfer = null;
+  core.settled = 0 as Index;
+  core.round = 0;
+  beginMeasuring(core);
+  forgetReads(core);
+  for (const key of trackedPeers(core)) newPeer(core, key);
+  // Raft §8: commits and reads must wait for an entry of the new term.
+  core.termStart = (core.log.last.index + 1) as Index;
+  excuseDowntime(core);
+  const stamp = nextStamp(core);
+  const empty = { kind: EntryKind.empty, payload: new Uint8Array(0) };
+  stageEntries(core, core.options.framer.seal([empty], (core.log.last.index + 1) as Index, core.term, stamp));
+  // This value is not used before the first entry of this term is committed.
+  core.committedStamp = stamp;
+  core.heartbeatAt = core.now;
+  broadcastAppends(core);
+}

@@ -1,0 +1,30 @@
+import type { MemberKey, Term } from '@smalti/core';
+import { type Core, isAbsurd, note } from '../state/core.ts';
+import { becomeFollower, stepDown } from './election.ts';
+
+/**
+ * Puts this node in doubt (it may have lost acknowledged entries) because a peer has shown that its data directory was rolled back. Queued
+ * votes that are not marked as doubtful
+ * are dropped.
+ *
+ * @param witness the peer, if it is in this group. An election then needs that peer's vote too, because the lost entries may have made that
+ * peer a voter.
+ * @param term the peer's term. This node stops following earlier leaders, because it may have promised to do so before the rollback.
+ */
+export function distrust(core: Core, witness: MemberKey | null, term: Term): void {
+  if (!core.doubt) {
+    core.doubt = true;
+    // Like a vote, the doubt flag (possible log loss) must be on disk before any message is sent.
+    core.disk.hardDirty = true;
+    note(
+      core,
+      'warn',
+      "possible log loss: this node's votes do not count towards an ordinary quorum until it has all committed entries",
+    );
+  }
+  core.doubtEnds = null;
+  if (witness !== null) core.witnesses.add(witness);
+  core.outbox = core.outbox.filter(({ message }) => !('doubtful' in message) || message.doubtful);
+  if (core.role !== 'follower') stepDown(core, 'its data directory was rolled back');
+  if (term > core.term && !isAbsurd(core, term)) becomeFollower(core, term, null);
+}

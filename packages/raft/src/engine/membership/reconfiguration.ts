@@ -1,0 +1,187 @@
+import {
+  type Configuration,
+  decodeConfiguration,
+  EntryKind,
+  encodeConfiguration,
+  type Index,
+  keyOf,
+  type MemberKey,
+  membersOf,
+} from '@smalti/core';
+import { handOver } from '../elections/election.ts';
+import { beginTransfer, isResponsive } from '../elections/transfer.ts';
+import type { Removed } from '../messages.ts';
+import { nextStamp, stageEntries } from '../persistence.ts';
+import { broadcastAppends, broadcastCommit, newPeer, trackedPeers } from '../replication/replication.ts';
+import { type Core, isRemoved, isSelfVoter, note, outweighs, send } from '../state/core.ts';
+import { hasQuorum, isObserver, isVoter } from '../state/quorum.ts';
+import { takenName, unclearName } from './duplicate-ids.ts';
+import {
+  type ChangeRefusal,
+  type ConfigurationChange,
+  entering,
+  isJoint,
+  leaving,
+  sameMembership,
+  targetOf,
+} from './membership.ts';
+import { outdated } from './own-request.ts';
+
+/*
+ * Membership changes through the log (Raft §6, Thesis §4). A change of voters goes through a joint configuration, which the leader
+ * automatically replaces with the final one once the joint configuration is committed. Only one change is in progress at a time, and
+ * none starts before the leader has committed an entry of its own term.
+ */
+
+/** The maximum number of entries by which a learner may trail the commit index when it is promoted. */
+const MAX_LAG = 1_000;
+
+/**
+ * Starts a membership change. Returns a refusal or the index of the configuration entry, which is the current configuration's index if
+ * nothing changes. `asOf` is set if a node asks for its own addition; see `own-request.ts`.
+ */
+export function change(
+  core: Core,
+  changes: readonly ConfigurationChange[],
+  force: boolean,
+  asOf?: Index,
+): ChangeRefusal | Index {
+  if (core.role !== 'leader') return { reason: 'not-leader', text: 'this node is not the leader' };
+  if (core.transfer !== null) {
+    return { reason: 'transferring', text: 'a leadership transfer is in progress' };
+  }
+  if (core.commit < core.termStart) {
+    return { reason: 'not-ready', text: 'the leader has not committed an entry in its term yet' };
+  }
+  const { configuration, configurationIndex } = core.log;
+  const target = targetOf(isJoint(configuration) ? leaving(configuration) : configuration, changes);
+  if ('reason' in target) return target;
+  const nothing = !isJoint(configuration) && sameMembership(configuration, target);
+  if (nothing && configurationIndex <= core.commit) return configurationIndex;
+  if (isJoint(configuration) || configurationIndex > core.commit) {
+    return { reason: 'pending', text: 'another membership change is in progress' };
+  }
+  const late = asOf === undefined ? null : lateFor(core, changes, asOf);
+  if (late !== null) return late;
+  const unfit = unfitFor(configuration, target);
+  if (unfit !== null) return unfit;
+  const refusal = force
+    ? null
+    : (unclearName(core, changes) ?? risk(core, configuration, target) ?? transferIfDemoted(core, target));
+  if (refusal !== null) return refusal;
+  appendConfiguration(core, entering(configuration, target));
+  return core.log.configurationIndex;
+}
+
+/** Refuses a node's request to be added if the request is outdated, or if a running member has the same id. */
+function lateFor(core: Core, changes: readonly ConfigurationChange[], asOf: Index): ChangeRefusal | null {
+  for (const wanted of changes) {
+    if (wanted.type !== 'add') continue;
+    const refusal = outdated(core.log, wanted.member, asOf) ?? takenName(core, wanted.member);
+    if (refusal !== null) return refusal;
+  }
+  return null;
+}
+
+/** Refuses changes that are invalid even with `force`. */
+function unfitFor(from: Configuration, target: Configuration): ChangeRefusal | null {
+  const known = new Set(membersOf(from).map(keyOf));
+  const stranger = target.voters.find((member) => !known.has(keyOf(member)));
+  if (stranger !== undefined) {
+    // A new voter must be a learner first. Otherwise an existing voter that lost this configuration entry would not know that it needs
+    // the new voter's vote.
+    return { reason: 'not-a-member', text: `${stranger.id} must be a learner before it becomes a voter` };
+  }
+  try {
+    decodeConfiguration(encodeConfiguration(entering(from, target)));
+    return null;
+  } catch (error) {
+    return { reason: 'invalid', text: `invalid membership: ${(error as Error).message}` };
+  }
+}
+
+/** Refuses changes that would stall the group immediately. */
+function risk(core: Core, from: Configuration, target: Configuration): ChangeRefusal | null {
+  for (const member of target.voters) {
+    const key = keyOf(member);
+    if (isVoter(from, key) || key === core.options.self) continue;
+    const progress = core.peers.get(key);
+    const close = progress?.mode === 'replicate' && progress.match + MAX_LAG >= core.commit;
+    if (!close) {
+      return { reason: 'not-caught-up', text: `${member.id} is too far behind to become a voter` };
+    }
+  }
+  if (hasQuorum(target, (key) => isResponsive(core, key))) return null;
+  const silent = target.voters.filter((member) => !isResponsive(core, keyOf(member))).map(({ id }) => id);
+  const text = `of ${target.voters.length} voters, ${silent.join(', ')} would be unreachable: there would be no quorum`;
+  return { reason: 'quorum-at-risk', text };
+}
+
+/** If the change removes the leader's vote, starts a leadership transfer. The request is then retried on the new leader. */
+function transferIfDemoted(core: Core, target: Configuration): ChangeRefusal | null {
+  if (isVoter(target, core.options.self)) return null;
+  const stays = (key: MemberKey): boolean => isVoter(target, key);
+  const refusal = beginTransfer(core, null, stays);
+  return refusal === null
+    ? { reason: 'leader-leaves', text: 'the leader would lose its vote, so it transfers leadership first' }
+    : { reason: 'no-successor', text: `the leader would lose its vote, and ${refusal}` };
+}
+
+function appendConfiguration(core: Core, configuration: Configuration): void {
+  const draft = { kind: EntryKind.configuration, payload: encodeConfiguration(configuration) };
+  const stamp = nextStamp(core);
+  const first = (core.log.last.index + 1) as Index;
+  stageEntries(core, core.options.framer.seal([draft], first, core.term, stamp));
+  adoptPeers(core);
+  broadcastAppends(core);
+}
+
+/** Starts replicating to every member of the new configuration. Removed members are dropped once that configuration is committed. */
+function adoptPeers(core: Core): void {
+  for (const key of trackedPeers(core)) if (!core.peers.has(key)) newPeer(core, key);
+  for (const [key, progress] of core.peers) progress.paced = isObserver(core.log.configuration, key);
+}
+
+/** Acts on the commit of the newest configuration, once per configuration. Called at the end of each step. */
+export function settleConfiguration(core: Core): void {
+  const { configuration, configurationIndex } = core.log;
+  if (core.role !== 'leader' || core.settled === configurationIndex) return;
+  if (configurationIndex > core.commit || core.commit < core.termStart) return;
+  // A successor needs the whole log, so the log must not grow until the transfer has ended.
+  if (isJoint(configuration) && core.transfer !== null) return;
+  core.settled = configurationIndex;
+  if (isJoint(configuration)) {
+    appendConfiguration(core, leaving(configuration));
+    return;
+  }
+  const stays = trackedPeers(core);
+  for (const key of [...core.peers.keys()]) {
+    if (stays.has(key)) continue;
+    core.peers.delete(key);
+    if (core.bonded.has(key)) sendRemoval(core, key);
+  }
+  if (isSelfVoter(core)) return;
+  // Announce the commit index before this leader steps down, so that the next leader need not commit the change again.
+  broadcastCommit(core, true);
+  handOver(core, 'it is no longer a voter');
+}
+
+/** Sends a removal notice to connected non-members, which may have missed their removal. Called periodically. */
+export function notifyRemoved(core: Core): void {
+  if (core.settled !== core.log.configurationIndex) return;
+  for (const key of core.bonded.keys()) if (!core.peers.has(key)) sendRemoval(core, key);
+}
+
+function sendRemoval(core: Core, to: MemberKey): void {
+  send(core, to, { type: 'removed', term: core.term, at: core.log.configurationIndex });
+}
+
+/** Handles a removal notice. Only a former member accepts the notice; a node that was never a member keeps waiting to be added. */
+export function handleRemoved(core: Core, { term, at }: Removed): void {
+  if (!outweighs({ at, term }, core.log) || !core.log.everNamed(core.options.self, at)) return;
+  const known = isRemoved(core);
+  core.removed = { at: Math.max(at, core.removed?.at ?? 0) as Index, term };
+  if (known) return;
+  note(core, 'info', `this node was removed from the group by entry ${at}`);
+  core.effects.push({ type: 'removed', at });
+}

@@ -1,0 +1,399 @@
+import {
+  type Anchor,
+  type Framer,
+  type HardState,
+  type Index,
+  invariant,
+  keyOf,
+  type MemberKey,
+  type Term,
+} from '@smalti/core';
+import type { Effect, EngineRole, LogShape } from '../io.ts';
+import { EngineLog } from '../log/log.ts';
+import type { Append, Message } from '../messages.ts';
+import type { Progress } from '../replication/progress.ts';
+import { isVoter } from './quorum.ts';
+import {
+  type Clocks,
+  type Freshness,
+  type Lease,
+  newClocks,
+  newFreshness,
+  newSlowness,
+  type Pace,
+  type Session,
+  type Slowness,
+} from './substates.ts';
+
+/** The timeouts, in milliseconds, and limits of one engine. */
+export interface EngineOptions {
+  readonly self: MemberKey;
+  readonly framer: Framer;
+  /** Seeds the random election timeouts. */
+  readonly seed: number;
+  readonly heartbeatMs: number;
+  readonly electionMinMs: number;
+  readonly electionMaxMs: number;
+  readonly diskStallMs: number;
+  /** How long a leader lease lasts from the start of a confirmed heartbeat round; 0 disables leases. */
+  readonly leaseMs: number;
+  readonly maxAppendBytes: number;
+  /** Limits the unacknowledged bytes per follower, and the bytes that a follower buffers during a sync session. */
+  readonly maxInflightBytes: number;
+  readonly windowBytes: number;
+  /**
+   * How long a leader delays a new commit index in order to piggyback it on the next entries. There is no delay if a caller on the
+   * follower is waiting. Default 0: the commit index is sent immediately.
+   */
+  readonly commitDelayMs?: number;
+  /** Triples the election timeout. */
+  readonly reluctant?: boolean;
+  /**
+   * For this long after the start, this node's votes are marked as doubtful (see `doubt.ts`) while any voter is not connected. Default
+   * 0.
+   */
+  readonly awaitVotersMs?: number;
+  /** True if no other node can lead or have a longer log. The node then campaigns immediately. */
+  readonly isAlone?: boolean;
+  /** True if the log is known to be current. The node then campaigns immediately if the log lists it as the only member. */
+  readonly trustsLog?: boolean;
+  /** True if the state machine has leases, in which case jumps of group time must be logged. */
+  readonly logsTimeJumps?: boolean;
+  /** True if the state machine has calendar time. */
+  readonly hasCalendar?: boolean;
+  /** True if no holder of a lease in the recovered state is still running. */
+  readonly leasesAreOrphaned?: boolean;
+}
+
+/** The state that was recovered from disk. */
+export interface Recovered {
+  readonly hardState: HardState;
+  readonly shape: LogShape;
+  /** Group time of the last entry. */
+  readonly lastStamp: number;
+}
+
+/** A write that was submitted and has not completed. */
+export interface PendingWrite {
+  readonly seq: number;
+  /** The index of the write's last entry, or 0. */
+  readonly last: Index;
+  /**
+   * The write's completion proves durability only up to this index. If the log is truncated while the write is pending, this index is
+   * lowered.
+   */
+  vouches: Index;
+  readonly at: number;
+  /** If this write installs a checkpoint: the committed index that becomes the log's base. Otherwise 0. */
+  readonly installs: Index;
+}
+
+/** A strong read that waits on the leader for a confirming heartbeat round. */
+export interface WaitingRead {
+  readonly from: MemberKey;
+  readonly id: number;
+}
+
+/** The state of an engine, shared by the modules in this folder. Only they change it, and only during a step. */
+export interface Core {
+  readonly options: EngineOptions;
+  readonly random: SeededRandom;
+  now: number;
+  wall: number;
+  effects: Effect[];
+
+  log: EngineLog;
+  /** The newest agreed checkpoint that is completely stored on this node. */
+  anchor: Anchor | null;
+  term: Term;
+  vote: MemberKey | null;
+  doubt: boolean;
+  /** While this node is in doubt (may have lost acknowledged entries): the peers that reported a rollback of its data directory. */
+  readonly witnesses: Set<MemberKey>;
+  /** Until this time, this node's votes are marked as doubtful (see `doubt.ts`) while any voter is not connected. */
+  readonly awaitsVotersUntil: number;
+  commit: Index;
+  lastStamp: number;
+  pace: Pace;
+  /**
+   * The highest timestamp that the next entry may have without logging a time jump, as of the given monotonic time. The limit rises as
+   * time passes.
+   */
+  stampCeiling: Pace;
+  /** Starts as the option of the same name, and is false once this node has won an election. */
+  leasesAreOrphaned: boolean;
+  readonly clocks: Clocks;
+  /** Leader only: the group time of the newest committed entry. Valid once an entry of this term is committed. */
+  committedStamp: number;
+
+  role: EngineRole;
+  leader: MemberKey | null;
+  /** When a follower or candidate campaigns next. */
+  electionAt: number;
+  /** When this node last heard from the leader of this term. */
+  leaderContactAt: number;
+  /** When this node last rejected a pre-vote because the candidate's log was behind. */
+  rejectedPreVoteAt: number;
+  bonded: Map<MemberKey, string>;
+  /** Peers whose connection keepalives (pulses) can replace heartbeats. */
+  pulsing: Set<MemberKey>;
+
+  disk: {
+    seq: number;
+    pending: PendingWrite[];
+    /** Entries up to here are on disk. */
+    durable: Index;
+    durableSeq: number;
+    /** The sequence number of the write that holds the newest term and vote. No message is sent before that write is on disk. */
+    hardSeq: number;
+    hardDirty: boolean;
+    /** True if the doubt flag (possible log loss) or the commit index has changed and needs a separate disk write. */
+    softDirty: boolean;
+    staged: { truncateFrom: Index | null; entries: import('@smalti/core').Entry[] };
+    full: boolean;
+    /** The newest term that is known to be on disk. */
+    term: Term;
+    /** Completions of writes up to this sequence number are ignored. */
+    void: number;
+  };
+  outbox: { needs: number; to: MemberKey; message: Message }[];
+
+  votes: Map<MemberKey, 'granted' | 'doubtful' | 'refused'>;
+
+  /** Follower only: our log is known to match the leader's up to here. */
+  verified: Index;
+  /** Follower only: the highest commit index that the current leader has sent for the entries in our log. */
+  matchedCommit: Index;
+  /** Follower only: the current leader's highest commit index, which may be beyond our log. */
+  announced: Index;
+  acked: Index;
+  ackOwed: boolean;
+  doubtEnds: { term: Term; index: Index } | null;
+  /** Follower only: the open sync session. */
+  session: Session | null;
+  /** The number of sync sessions so far. */
+  sessions: number;
+
+  /** Leader only: the replication progress of each peer. */
+  peers: Map<MemberKey, Progress>;
+  /**
+   * The index of our first entry in this term. Older entries are not committed by counting replicas, and reads wait until this first
+   * entry is committed.
+   */
+  termStart: Index;
+  heartbeatAt: number;
+  /** Leader only: when delayed messages are sent to observers, or infinity if there are none. */
+  observersAt: number;
+  /** Leader only: when to send the commit index on its own, unless an append carries it first. Infinity if the followers already have it. */
+  commitAt: number;
+  round: number;
+  memo: { next: Index; message: Append } | null;
+  tickets: number;
+  reads: {
+    waiting: WaitingRead[];
+    /** The heartbeat round in flight, and the read index for the reads that it confirms. */
+    asked: { round: number; at: number; index: Index; stamp: number; reads: WaitingRead[] } | null;
+    /** Follower only: the unanswered ReadIndex requests, with the time of each. */
+    remote: Map<number, number>;
+    /** Follower only: true if the leader's last ReadIndex reply took longer than an election timeout. */
+    isSlow: boolean;
+  };
+  freshness: Freshness;
+  /** Leader only. */
+  lease: Lease | null;
+  /** The last term in which leases were disabled, or 0. */
+  leaseEndedIn: Term;
+  /** True if this node would be a poor leader, in which case it waits longer before it campaigns. */
+  reluctant: boolean;
+  /** True from a `lasting` step-down until its cause has ended. The node then declines a leadership transfer. */
+  unfit: boolean;
+  /** True while this node must not campaign. */
+  suspended: boolean;
+  /** Leader only: the leadership transfer in progress. Proposals are refused meanwhile. */
+  transfer: { readonly to: MemberKey; readonly until: number; isTimeoutNowSent: boolean } | null;
+  readonly slowness: Slowness;
+  /** Leader only: the index of the last configuration whose commit has been handled in this term. */
+  settled: Index;
+  /** The latest removal notice from a leader, or null. */
+  removed: Removal | null;
+  /** The configuration in the last `configuration` effect, and whether it was committed. */
+  shown: { index: Index; committed: boolean };
+}
+
+/** A term this far above ours indicates a fault, since no group holds four billion elections. */
+const ABSURD_TERMS = 2 ** 32;
+
+export function isAbsurd(core: Core, term: Term): boolean {
+  return term > core.term + ABSURD_TERMS || !Number.isSafeInteger(term);
+}
+
+/** A notice from the leader of `term` that the configuration at index `at` does not include this node. */
+export interface Removal {
+  readonly at: Index;
+  readonly term: Term;
+}
+
+/** Creates an engine's state from the recovered log and hard state. */
+export function newCore(options: EngineOptions, recovered: Recovered, now: number): Core {
+  const { hardState, shape } = recovered;
+  invariant(hardState.commit <= shape.last.index, `commit ${hardState.commit} is within the log`);
+  const core: Core = {
+    options,
+    random: new SeededRandom(options.seed),
+    now,
+    wall: 0,
+    effects: [],
+    log: new EngineLog(shape, options.windowBytes),
+    anchor: null,
+    term: hardState.term,
+    vote: hardState.vote,
+    doubt: hardState.doubt,
+    witnesses: new Set(),
+    awaitsVotersUntil: now + (options.awaitVotersMs ?? 0),
+    commit: Math.max(hardState.commit, shape.base.index) as Index,
+    lastStamp: recovered.lastStamp,
+    pace: { time: recovered.lastStamp, at: now },
+    stampCeiling: { time: recovered.lastStamp, at: now },
+    leasesAreOrphaned: options.leasesAreOrphaned === true,
+    clocks: newClocks(),
+    committedStamp: 0,
+    role: 'follower',
+    leader: null,
+    electionAt: 0,
+    // With leases on, assume that this node heard from a leader just before the restart, so that it honours that leader's lease.
+    leaderContactAt: options.leaseMs > 0 ? now : Number.NEGATIVE_INFINITY,
+    rejectedPreVoteAt: Number.NEGATIVE_INFINITY,
+    bonded: new Map(),
+    pulsing: new Set(),
+    disk: {
+      seq: 0,
+      pending: [],
+      durable: shape.last.index,
+      durableSeq: 0,
+      hardSeq: 0,
+      hardDirty: false,
+      softDirty: false,
+      staged: { truncateFrom: null, entries: [] },
+      full: false,
+      term: hardState.term,
+      void: 0,
+    },
+    outbox: [],
+    votes: new Map(),
+    verified: 0 as Index,
+    matchedCommit: 0 as Index,
+    announced: 0 as Index,
+    acked: 0 as Index,
+    ackOwed: false,
+    doubtEnds: null,
+    session: null,
+    sessions: 0,
+    peers: new Map(),
+    termStart: 0 as Index,
+    heartbeatAt: Number.POSITIVE_INFINITY,
+    observersAt: Number.POSITIVE_INFINITY,
+    commitAt: Number.POSITIVE_INFINITY,
+    round: 0,
+    memo: null,
+    tickets: 0,
+    reads: { waiting: [], asked: null, remote: new Map(), isSlow: false },
+    freshness: newFreshness(),
+    lease: null,
+    leaseEndedIn: 0 as Term,
+    reluctant: options.reluctant ?? false,
+    unfit: false,
+    suspended: false,
+    transfer: null,
+    slowness: newSlowness(now),
+    settled: 0 as Index,
+    removed: null,
+    shown: { index: 0 as Index, committed: false },
+  };
+  core.verified = core.commit;
+  const { configurationIndex } = core.log;
+  core.shown = { index: configurationIndex, committed: configurationIndex <= core.commit };
+  resetElectionTimer(core);
+  if (options.isAlone || (options.trustsLog && isSoleMember(core))) core.electionAt = now;
+  return core;
+}
+
+/** Returns true if the newest configuration has only this node, and the node is not in doubt. */
+function isSoleMember({ log, options, doubt }: Core): boolean {
+  const { voters, outgoing, learners } = log.configuration;
+  const members = [...voters, ...outgoing, ...learners];
+  return (
+    !doubt &&
+    voters.length === 1 &&
+    members.length === 1 &&
+    members.every((each) => keyOf(each) === options.self)
+  );
+}
+
+/** Queues a message. It is sent once the newest term and vote are on disk. */
+export function send(core: Core, to: MemberKey, message: Message): void {
+  core.outbox.push({ needs: -1, to, message });
+}
+
+export function note(core: Core, level: 'info' | 'warn', text: string): void {
+  core.effects.push({ type: 'note', level, text });
+}
+
+/**
+ * Returns true if the removal notice overrides the newest configuration in our log. The notice wins if our configuration is no later
+ * than the one in the notice, or is from an earlier term. In the second case our configuration cannot be valid, or the leader would have
+ * it too.
+ */
+export function outweighs({ at, term }: Removal, log: EngineLog): boolean {
+  const { configurationIndex } = log;
+  return configurationIndex <= at || (log.termAt(configurationIndex) ?? term) < term;
+}
+
+/** Returns true if this node received a removal notice and no later configuration includes this node. */
+export function isRemoved({ removed, log }: Core): boolean {
+  return removed !== null && outweighs(removed, log);
+}
+
+/**
+ * Returns true if this node, with its current incarnation, is a voter and has not been removed. A voter that an uncommitted
+ * configuration drops may still be needed to commit that configuration (Thesis §4.2.2).
+ */
+export function isSelfVoter(core: Core): boolean {
+  if (isRemoved(core)) return false;
+  return core.log.since(core.commit).some(({ configuration }) => isVoter(configuration, core.options.self));
+}
+
+/** Picks a random election timeout within the configured range, tripled for a node that is reluctant to lead. */
+export function resetElectionTimer(core: Core, since = core.now): void {
+  const { electionMinMs, electionMaxMs } = core.options;
+  const drawn = electionMinMs + core.random.next() * (electionMaxMs - electionMinMs);
+  core.electionAt = since + drawn * (core.reluctant ? 3 : 1);
+}
+
+/*
+ * Compare times by adding, as `nextDeadline` does, and never by subtracting. Floating-point rounding could otherwise fire the timer for
+ * a deadline that never counts as passed.
+ */
+
+/** Returns true if the oldest write has been pending for `diskStallMs`. */
+export function diskIsStalled(core: Core): boolean {
+  const oldest = core.disk.pending[0];
+  return oldest !== undefined && core.now >= oldest.at + core.options.diskStallMs;
+}
+
+/** The engine's only source of randomness (mulberry32). It is seeded, so equal inputs give equal effects. */
+export class SeededRandom {
+  #state: number;
+
+  constructor(seed: number) {
+    this.#state = seed >>> 0;
+  }
+
+  /** A number in [0, 1). */
+  next(): number {
+    this.#state = (this.#state + 0x6d2b79f5) >>> 0;
+    let t = this.#state;
+    t = Math.imul(t ^ (t >>> 15), t | 1);
+    t ^= t + Math.imul(t ^ (t >>> 7), t | 61);
+    return ((t ^ (t >>> 14)) >>> 0) / 0x1_0000_0000;
+  }
+}

@@ -1,0 +1,103 @@
+import { type Anchor, type Entry, type Index, sameCursor } from '@smalti/core';
+import { configurationOf } from '../log/log.ts';
+import { TermTable } from '../log/term-table.ts';
+import { stageReset } from '../persistence.ts';
+import { type Core, note } from '../state/core.ts';
+import { noteTime } from '../time/group-time.ts';
+import { noteLastStamp } from '../time/time-jumps.ts';
+import { openUnder } from './session-requests.ts';
+import { addAnchor } from './session-state.ts';
+
+/*
+ * Installs checkpoints, which replace the log up to their marker entry. This file decides whether an install is allowed, and updates the
+ * log and the disk bookkeeping. The state machine's state is replaced by the group, not by the engine.
+ */
+
+/** Returns why no checkpoint can be written now, or null. */
+function refuseNow(core: Core): string | null {
+  if (core.disk.full) return 'the disk is full';
+  return core.disk.pending.some((write) => write.installs > 0) ? 'a checkpoint is being installed' : null;
+}
+
+/** Returns why the sync session may not install the checkpoint, or null. */
+export function mayInstall(core: Core, epoch: number, anchor: Anchor): string | null {
+  const session = openUnder(core, epoch);
+  if (typeof session === 'string') return session;
+  const { at, root } = anchor;
+  const busy = refuseNow(core);
+  if (busy !== null) return busy;
+  const isKnown = session.anchors.some((known) => sameCursor(known.at, at) && known.root === root);
+  if (!isKnown) return `the checkpoint at ${at.index} is not among those last announced`;
+  if (at.index > core.commit) return null;
+  if (!session.repairs)
+    return `the checkpoint at ${at.index} is not ahead of this node's commit index, ${core.commit}`;
+  return core.log.termAt(at.index) === at.term ? null : `the log starts after the checkpoint at ${at.index}`;
+}
+
+/** Starts to install a checkpoint that is complete in the store. Returns the reason for a refusal, or null. */
+export function install(
+  core: Core,
+  epoch: number,
+  anchor: Anchor,
+  configuration: Entry,
+  stamp: number,
+): string | null {
+  const refusal = mayInstall(core, epoch, anchor);
+  const { session } = core;
+  if (refusal !== null || session === null) return refusal;
+  const { at } = anchor;
+  const { index } = configuration;
+  const inForce = configurationOf(configuration);
+  if (inForce === null || index > at.index) return `entry ${index} has no configuration for ${at.index}`;
+  const held = Math.max(session.end.index, core.commit) as Index;
+  stageReset(core, at, { index, configuration: inForce }, configuration, held);
+  core.lastStamp = Math.max(core.lastStamp, stamp);
+  noteTime(core, stamp);
+  noteLastStamp(core, stamp);
+  if (at.index > session.end.index) session.end = at;
+  session.repairs = false;
+  note(core, 'info', `installing the checkpoint at ${at.index}`);
+  return null;
+}
+
+/**
+ * Opens a sync session to repair a damaged or diverged state, without a request from the leader. The session ends once a checkpoint is
+ * installed. The log is intact, so replication continues. Returns the reason for a refusal, or null.
+ */
+export function beginRepair(core: Core, anchor: Anchor): string | null {
+  const { log } = core;
+  const { at } = anchor;
+  if (core.role === 'leader') return 'this node is the leader, and must transfer leadership first';
+  const busy = refuseNow(core);
+  if (busy !== null) return busy;
+  const there = log.termAt(at.index);
+  if (at.index <= core.commit && there !== at.term)
+    return `the log starts after the checkpoint at ${at.index}`;
+  const { session } = core;
+  if (session !== null) {
+    session.repairs = true;
+    addAnchor(session, anchor);
+    core.effects.push({ type: 'session-moved', epoch: session.epoch });
+    return null;
+  }
+  core.sessions += 1;
+  const epoch = core.sessions;
+  const end = { index: core.commit, term: log.termAt(core.commit) ?? log.base.term };
+  const ceiling = Math.max(core.commit, at.index) as Index;
+  core.session = {
+    epoch,
+    ticket: 0,
+    term: core.term,
+    table: new TermTable(end, [], end.index),
+    since: end.index,
+    ceiling,
+    position: at,
+    end,
+    kept: null,
+    anchors: [anchor],
+    repairs: true,
+    lacks: false,
+  };
+  core.effects.push({ type: 'session-opened', epoch, position: at, ceiling, entries: [] });
+  return null;
+}

@@ -1,0 +1,94 @@
+import { type MemberKey, readSafeInteger, writeSafeInteger } from '@smalti/core';
+import type { Core } from '../state/core.ts';
+import { quorumValue } from '../state/quorum.ts';
+import type { ClockBounds } from '../state/substates.ts';
+import { groupTime } from './group-time.ts';
+import { JUMP_BYTES } from './time-jumps.ts';
+
+/*
+ * Group time never goes back, so it stays ahead after clocks that were ahead are corrected. Calendar time is group time minus a logged
+ * lead, and follows the clocks of a majority of all voters in both directions. Any two majorities share a voter, so the conditions for a
+ * larger and for a smaller lead never hold together.
+ */
+
+/** The lead grows only by this much or more, so that a group with ordinary clocks never has one. */
+const MIN_GROWTH_MS = 1_000;
+/** Group time loses one part in 8,192 while it is ahead, so the lead shrinks by this much about twice an hour. */
+const MIN_SHRINKAGE_MS = 250;
+/** A voter whose last clock reading is older than this counts as silent. */
+const MAX_READING_AGE_MS = 10_000;
+/** A clock that shows a date before 2020 has not been set, and counts as silent. */
+const MIN_WALL_MS = Date.UTC(2020, 0);
+const LEAD_BYTES = 8;
+
+/**
+ * Records a voter's wall clock, which the voter read between `askedAt` and now. The two bounds keep a delayed reply from looking like a
+ * clock that is behind.
+ */
+export function boundClock(
+  { clocks, now }: Core,
+  peer: MemberKey,
+  wall: number | undefined,
+  askedAt: number,
+): void {
+  if (wall === undefined || wall < MIN_WALL_MS) clocks.bounds.delete(peer);
+  else clocks.bounds.set(peer, { min: wall - now, max: wall - askedAt, at: askedAt });
+}
+
+/** Returns the lead that this leader must log in place of `leadMs`, or null if `leadMs` is right or no majority shows otherwise. */
+export function dueLead(core: Core, now: number, wall: number, leadMs: number): number | null {
+  if (core.role !== 'leader') return null;
+  const time = groupTime(core, now, wall);
+  // This runs in every event loop turn. A lead of 0 is right while no clock at all is far behind group time.
+  if (leadMs === 0 && time - (now + slowestClock(core, wall - now)) < MIN_GROWTH_MS) return null;
+  const own = wall < MIN_WALL_MS ? undefined : { min: wall - now, max: wall - now, at: now };
+  const boundsOf = (key: MemberKey): ClockBounds | undefined => {
+    const bounds = key === core.options.self ? own : core.clocks.bounds.get(key);
+    if (bounds === undefined || now - bounds.at > MAX_READING_AGE_MS) return undefined;
+    // Group time follows every reply, but only some replies give bounds. A clock that was set forward must not look as if it were behind.
+    return { ...bounds, max: Math.max(bounds.max, core.clocks.peers.get(key) ?? bounds.max) };
+  };
+  const { configuration } = core.log;
+  // A majority of the clocks shows `latest` or less, and a majority shows `earliest` or more.
+  const latest = now - quorumValue(configuration, (key) => -(boundsOf(key)?.max ?? Number.POSITIVE_INFINITY));
+  if (time - latest >= leadMs + MIN_GROWTH_MS) return Math.floor(time - latest);
+  if (leadMs === 0) return null;
+  const earliest = now + quorumValue(configuration, (key) => boundsOf(key)?.min ?? Number.NEGATIVE_INFINITY);
+  const needed = Math.max(0, Math.ceil(time - earliest));
+  return needed === 0 || needed <= leadMs - MIN_SHRINKAGE_MS ? needed : null;
+}
+
+/** Returns the smallest upper bound on a clock, as an offset from the monotonic clock. `own` is the offset of this node's clock. */
+function slowestClock({ clocks }: Core, own: number): number {
+  let slowest = own;
+  for (const { max } of clocks.bounds.values()) slowest = Math.min(slowest, max);
+  return slowest;
+}
+
+/** A change of the lead of group time over calendar time, in milliseconds. */
+export interface LeadChange {
+  readonly leadMs: number;
+  /** The lead that is replaced. It dates the earlier entries, even if the tick that set it is compacted. */
+  readonly previousMs: number;
+}
+
+/** Returns the payload of a tick that sets the lead. It starts with a jump of 0. */
+export function leadPayload({ leadMs, previousMs }: LeadChange): Uint8Array {
+  const payload = new Uint8Array(JUMP_BYTES + 2 * LEAD_BYTES);
+  const view = new DataView(payload.buffer);
+  writeSafeInteger(view, JUMP_BYTES, leadMs);
+  writeSafeInteger(view, JUMP_BYTES + LEAD_BYTES, previousMs);
+  return payload;
+}
+
+/** Returns the lead that a tick's payload sets, in milliseconds; null if it sets none. */
+export function leadIn(payload: Uint8Array): number | null {
+  if (payload.length < JUMP_BYTES + LEAD_BYTES) return null;
+  return readSafeInteger(new DataView(payload.buffer, payload.byteOffset), JUMP_BYTES);
+}
+
+/** Returns the change of the lead in a tick's payload; null if it has none. */
+export function leadChangeIn(payload: Uint8Array): LeadChange | null {
+  const [leadMs, previousMs] = [leadIn(payload), leadIn(payload.subarray(LEAD_BYTES))];
+  return leadMs === null || previousMs === null ? null : { leadMs, previousMs };
+}

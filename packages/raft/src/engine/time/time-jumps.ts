@@ -1,0 +1,75 @@
+import {
+  type Entry,
+  EntryKind,
+  type Index,
+  membersOf,
+  readSafeInteger,
+  writeSafeInteger,
+} from '@smalti/core';
+import type { Core } from '../state/core.ts';
+import { groupTime } from './group-time.ts';
+
+/*
+ * Group time can advance faster than real time: when clocks are corrected, or when a voter with a correct clock reconnects. A lease would
+ * then end while its holder still relies on it. So a leader logs every such jump in a tick entry, and state machines do not count the jump
+ * against their leases.
+ *
+ * Invariant, for any two entries and any wall clocks:
+ *   later stamp - earlier stamp - the jumps logged in between <= MAX_RATE * the real time between their creation + SLACK_MS
+ * It holds across leaders because a node measures from the moment at which it appended an entry, which is after the entry was created.
+ */
+
+/** The rate at which group time may advance, relative to the monotonic clock, without a logged jump. Lease holders allow for 10 %. */
+const MAX_RATE = 1 + 1 / 64;
+/** Absorbs the rounding of timestamps, and small corrections from the peers' clocks. */
+const SLACK_MS = 4;
+export const JUMP_BYTES = 8;
+
+function ceilingOf({ stampCeiling: { time, at }, now }: Core): number {
+  return time + (now - at) * MAX_RATE;
+}
+
+/** Records the timestamp of the log's last entry, or a lower bound of it. */
+export function noteLastStamp(core: Core, stamp: number): void {
+  // A leader has already checked its own timestamps against `stampCeiling`, so the new ceiling keeps only the slack that those
+  // timestamps left unused.
+  const time = core.role === 'leader' ? Math.min(ceilingOf(core), stamp + SLACK_MS) : stamp;
+  core.stampCeiling = { time, at: core.now };
+}
+
+/**
+ * Called at each election that this node wins. If every lease holder stopped with this node, the time that the node was down counts against
+ * their leases, and is not logged as a jump. That holds only at the first election, because later holders may still be running.
+ */
+export function excuseDowntime(core: Core): void {
+  if (
+    /* mark: leases-are-orphaned */ core.leasesAreOrphaned &&
+    membersOf(core.log.configuration).length === 1
+  )
+    excuseJump(core, groupTime(core, core.now, core.wall));
+  core.leasesAreOrphaned = false;
+}
+
+/** Lets the next entry have this timestamp without logging a time jump. */
+function excuseJump(core: Core, stamp: number): void {
+  core.stampCeiling = { time: stamp + SLACK_MS, at: core.now };
+}
+
+/** Leader only: returns the tick entry that must precede an entry with this timestamp, or null if group time has not jumped. */
+export function sealJump(core: Core, stamp: number): Entry | null {
+  const ceiling = ceilingOf(core);
+  if (stamp <= ceiling) return null;
+  excuseJump(core, stamp);
+  // The genesis entry has no timestamp, and no lease exists before the first entry that has one.
+  if (!core.options.logsTimeJumps || core.lastStamp === 0) return null;
+  const payload = new Uint8Array(JUMP_BYTES);
+  writeSafeInteger(new DataView(payload.buffer), 0, Math.ceil(stamp + SLACK_MS - ceiling));
+  const index = (core.log.last.index + 1) as Index;
+  return core.options.framer.seal([{ kind: EntryKind.tick, payload }], index, core.term, stamp)[0] ?? null;
+}
+
+/** Returns the jump that a tick's payload records, in milliseconds; 0 for an ordinary tick. */
+export function jumpIn(payload: Uint8Array): number {
+  if (payload.length < JUMP_BYTES) return 0;
+  return readSafeInteger(new DataView(payload.buffer, payload.byteOffset), 0);
+}
