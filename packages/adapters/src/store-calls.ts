@@ -16,8 +16,8 @@ interface Reachability {
   readonly group?: { readonly when: { onlineChanges(): AsyncIterable<boolean> } };
 }
 
-/** The default timeout of Smalti's calls. */
-const DEFAULT_TIMEOUT_MS = 10_000;
+/** The default timeout of Smalti's calls. It is repeated here, because the adapters import no package of Smalti. */
+const DEFAULT_CALL_TIMEOUT_MS = 10_000;
 /** A call is still made during an outage, so that its error comes from Smalti and names the cause. */
 const OUTAGE_TIMEOUT_MS = 1;
 const MAX_READ_ATTEMPTS = 3;
@@ -69,7 +69,8 @@ export class StoreCalls {
   /** The options for a call that starts now. */
   get options(): CallOptions {
     const timeoutMs = this.#timeoutMs;
-    if (this.#outage.durationMs >= (timeoutMs ?? DEFAULT_TIMEOUT_MS)) return { timeoutMs: OUTAGE_TIMEOUT_MS };
+    if (this.#outage.durationMs >= (timeoutMs ?? DEFAULT_CALL_TIMEOUT_MS))
+      return { timeoutMs: OUTAGE_TIMEOUT_MS };
     return timeoutMs === undefined ? {} : { timeoutMs };
   }
 

@@ -2,6 +2,7 @@ import { type CallOptions, continuous, Notifier } from '@smalti/collections/back
 import {
   abortedError,
   type Clock,
+  DEFAULT_CALL_TIMEOUT_MS,
   InFlightMap,
   type Outcome,
   onAbort,
@@ -14,8 +15,6 @@ import type { Link } from './link.ts';
 import { type Answer, errorOf, type OutgoingRequest, type Reply } from './protocol/frames.ts';
 import { MAX_CALLS_PER_LANE, MAX_LANE_BYTES } from './protocol/limits.ts';
 
-/** A call without `timeoutMs` fails when no call in its lane (the queue for its kind of call) has succeeded for this long. */
-export const DEFAULT_TIMEOUT_MS = 10_000;
 /** Slow frames postpone the default timeout, but by no more than this. */
 const MAX_POSTPONED_MS = 300_000;
 /** Bounds the memory of the calls that wait in one lane. */
@@ -151,7 +150,7 @@ export class Calls {
   get renewalFailoverMs(): number {
     let failoverMs = Number.POSITIVE_INFINITY;
     if (this.#renewals.inFlight === 0) return failoverMs;
-    for (const { spec, timeoutMs = DEFAULT_TIMEOUT_MS, isSettled } of this.#sent.values())
+    for (const { spec, timeoutMs = DEFAULT_CALL_TIMEOUT_MS, isSettled } of this.#sent.values())
       if (spec.kind === 'renewal' && !isSettled)
         failoverMs = Math.min(failoverMs, timeoutMs * RENEWAL_FAILOVER_SHARE);
     return failoverMs;
@@ -262,7 +261,7 @@ export class Calls {
   tick(): void {
     const now = this.#deps.clock.now();
     for (const call of this.#open.values()) {
-      if (now < call.calledAt + DEFAULT_TIMEOUT_MS) break;
+      if (now < call.calledAt + DEFAULT_CALL_TIMEOUT_MS) break;
       const since = Math.max(call.calledAt, call.lane.progressAt);
       if (call.timeoutMs === undefined && now >= defaultDeadline(this.#deps.link, since)) this.#expire(call);
     }
@@ -452,9 +451,12 @@ export class Calls {
   }
 }
 
-/** Returns the time at which a wait without `timeoutMs` ends, if it began or last made progress at `since`. */
+/**
+ * Returns the time at which a wait without `timeoutMs` ends, if it began or last made progress at `since`. For a call, progress is the
+ * success of any call in its lane (the queue for its kind of call).
+ */
 export function defaultDeadline({ slowFrameAt }: Link, since: number): number {
-  return Math.min(Math.max(since, slowFrameAt), since + MAX_POSTPONED_MS) + DEFAULT_TIMEOUT_MS;
+  return Math.min(Math.max(since, slowFrameAt), since + MAX_POSTPONED_MS) + DEFAULT_CALL_TIMEOUT_MS;
 }
 
 function outcomeOf({ spec: { kind }, state }: Call): Outcome {

@@ -1,6 +1,6 @@
 import { type CallOptions, continuous, Notifier, type ReadConsistency } from '@smalti/collections/backend';
-import { abortedError, onAbort, SmaltiError } from '@smalti/core';
-import { type Answered, type CallSpec, Calls, DEFAULT_TIMEOUT_MS } from './calls.ts';
+import { abortedError, DEFAULT_CALL_TIMEOUT_MS, onAbort, SmaltiError } from '@smalti/core';
+import { type Answered, type CallSpec, Calls } from './calls.ts';
 import { StatusReporter } from './connection-status.ts';
 import { Link, type LinkOptions, type Vigilance } from './link.ts';
 import { Mirrors } from './mirrors.ts';
@@ -67,7 +67,7 @@ export class Connection {
   }
 
   /** Resolves when a node has accepted the client. @throws SmaltiError `OFFLINE`, `ABORTED`, or the refusal of the nodes. */
-  async open({ signal, timeoutMs = DEFAULT_TIMEOUT_MS }: CallOptions): Promise<this> {
+  async open({ signal, timeoutMs = DEFAULT_CALL_TIMEOUT_MS }: CallOptions): Promise<this> {
     const { link } = this;
     if (signal?.aborted !== true) link.start();
     await this.#until(() => link.isUp, { ...(signal && { signal }), timeoutMs }).catch(

@@ -1,4 +1,4 @@
-import { SmaltiError, type Timer } from '@smalti/core';
+import { backoffMs, SmaltiError, type Timer, withJitter } from '@smalti/core';
 import { Credentials, type TicketSource } from './credentials.ts';
 import type { ClientPlatform, ClientSocket } from './platform.ts';
 import {
@@ -220,8 +220,8 @@ export class Link {
     const isFirstRound = this.cluster === '' && rounds === 0;
     const delayMs =
       lacksTicket || isErrorText
-        ? (backoffOf(this.#ticketFailures++, MAX_TICKET_BACKOFF_MS) * (1 + random.next())) / 2
-        : (isFirstRound ? 0 : backoffOf(rounds, MAX_BACKOFF_MS)) * random.next();
+        ? withJitter(backoffMs(MIN_BACKOFF_MS, this.#ticketFailures++, MAX_TICKET_BACKOFF_MS), random)
+        : (isFirstRound ? 0 : backoffMs(MIN_BACKOFF_MS, rounds, MAX_BACKOFF_MS)) * random.next();
     this.#timer = clock.setTimer(delayMs, () => this.#dial());
     this.#events.dropped();
   }
@@ -430,8 +430,4 @@ export class Link {
       this.send({ ping: true });
     }
   }
-}
-
-function backoffOf(failures: number, maxMs: number): number {
-  return Math.min(maxMs, MIN_BACKOFF_MS * 2 ** failures);
 }

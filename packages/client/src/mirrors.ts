@@ -7,9 +7,9 @@ import {
   Notifier,
   toText,
 } from '@smalti/collections/backend';
-import { abortedError, type Clock, onAbort, SmaltiError } from '@smalti/core';
+import { abortedError, type Clock, DEFAULT_CALL_TIMEOUT_MS, onAbort, SmaltiError } from '@smalti/core';
 import { Fifo, type KvQuery, type KvResult, type MirroredQuery, mirrorTypeOf } from '@smalti/keyspace/wire';
-import { DEFAULT_TIMEOUT_MS, defaultDeadline } from './calls.ts';
+import { defaultDeadline } from './calls.ts';
 import { RemoteFeed, type Subscriptions } from './subscriptions.ts';
 
 const DEFAULT_MAX_BYTES = 64 * 1024 * 1024;
@@ -161,7 +161,7 @@ export class Mirrors {
   }
 
   async open(subject: FeedSubject, options: MirrorOptions): Promise<LocalCopy> {
-    const { signal, timeoutMs = DEFAULT_TIMEOUT_MS, maxBytes = DEFAULT_MAX_BYTES } = options;
+    const { signal, timeoutMs = DEFAULT_CALL_TIMEOUT_MS, maxBytes = DEFAULT_MAX_BYTES } = options;
     const clock = this.#clock;
     const name = `${subject.type} ${subject.key}`;
     const known = this.#copies.get(name);

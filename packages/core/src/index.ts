@@ -83,6 +83,7 @@ export {
   ClosableIterator,
   type IteratorSource,
 } from './building-blocks/closable-iterator.ts';
+export { backoffMs, DEFAULT_CALL_TIMEOUT_MS, withJitter } from './building-blocks/delays.ts';
 export {
   checkOptions,
   checkOptionsObject,

@@ -1,3 +1,5 @@
+import { backoffMs } from '@smalti/core';
+
 const MIN_BACKOFF_MS = 5_000;
 const MAX_BACKOFF_MS = 300_000;
 /** The archive is suspended after this many failures in a row. */
@@ -9,7 +11,7 @@ const MAX_FAILURES = 3;
  */
 export class ArchiveBackoff {
   #failures = 0;
-  #backoffMs = MIN_BACKOFF_MS;
+  #suspensions = 0;
   #until = Number.NEGATIVE_INFINITY;
 
   isSuspended(now: number): boolean {
@@ -28,10 +30,9 @@ export class ArchiveBackoff {
 
   /** Returns the duration of the suspension, in milliseconds. */
   suspend(now: number): number {
-    if (now - this.#until > MAX_BACKOFF_MS) this.#backoffMs = MIN_BACKOFF_MS;
-    const ms = this.#backoffMs;
+    if (now - this.#until > MAX_BACKOFF_MS) this.#suspensions = 0;
+    const ms = backoffMs(MIN_BACKOFF_MS, this.#suspensions++, MAX_BACKOFF_MS);
     this.#until = now + ms;
-    this.#backoffMs = Math.min(MAX_BACKOFF_MS, 2 * ms);
     this.#failures = 0;
     return ms;
   }

@@ -1,4 +1,4 @@
-import type { PartName, PeerId } from '@smalti/core';
+import { backoffMs, type PartName, type PeerId } from '@smalti/core';
 import { Courtesy, choosePeer, KnownPeers, type Request, RequestTable } from '@smalti/sync-kit';
 import type { SessionContext } from './context.ts';
 import { MAX_NAMES, type Offer, type Offered, PARTS_OVERHEAD_BYTES, type Parts } from './messages.ts';
@@ -258,7 +258,7 @@ export class PartFetcher {
     const { heartbeatMs, electionMs } = cx.timing;
     const urgent = this.#peers.servers(0, now).length === 0;
     if (!urgent) this.#rounds = 0;
-    const leastMs = Math.min(2 * electionMs, heartbeatMs * 2 ** Math.min(this.#rounds, 16));
+    const leastMs = backoffMs(heartbeatMs, this.#rounds, 2 * electionMs);
     const peers = this.#peers.toAsk(now, 2 * electionMs, leastMs, urgent);
     for (const peer of peers) {
       if (cx.sendTo(peer, { type: 'ask', nonce: this.#nonce })) this.#peers.asked(peer, now);

@@ -1,4 +1,4 @@
-import type { PeerId, PeerIdentity } from '@smalti/core';
+import { backoffMs, type PeerId, type PeerIdentity } from '@smalti/core';
 import { holds, type Span } from './span.ts';
 
 /** The backoff policy for failing peers. Times are in milliseconds, and double with each failure until a good response. */
@@ -197,8 +197,7 @@ export class KnownPeers {
   }
 
   #rest(record: PeerRecord, now: number, firstMs: number, wrong: boolean): void {
-    const ms = Math.min(this.#policy.maxRestMs, firstMs * 2 ** Math.min(record.failures, 30));
-    record.failures++;
+    const ms = backoffMs(firstMs, record.failures++, this.#policy.maxRestMs);
     record.restsFrom = now;
     record.restsUntil = Math.max(record.restsUntil, now + ms);
     record.wrongRest = wrong;

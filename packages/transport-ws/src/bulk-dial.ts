@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import type { Clock, Logger, Random, Timer } from '@smalti/core';
+import { backoffMs, type Clock, type Logger, type Random, type Timer, withJitter } from '@smalti/core';
 import type { WebSocket } from 'ws';
 import type { Dialler } from './dialler.ts';
 import type { WsLimits } from './options.ts';
@@ -60,9 +60,8 @@ export class BulkDial {
     if (this.#failures === 0)
       logger.warn('the bulk connection failed; continuing on the control connection', fields);
     else logger.debug('still no bulk connection', fields);
-    const longest = Math.min(limits.redialMaxMs, limits.redialMinMs * 2 ** Math.min(this.#failures, 20));
-    this.#failures += 1;
+    const longest = backoffMs(limits.redialMinMs, this.#failures++, limits.redialMaxMs);
     this.#timer?.cancel();
-    this.#timer = clock.setTimer(longest * (0.5 + random.next() / 2), () => this.#attempt());
+    this.#timer = clock.setTimer(withJitter(longest, random), () => this.#attempt());
   }
 }

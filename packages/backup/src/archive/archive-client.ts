@@ -1,6 +1,7 @@
 import {
   type ArchiveObject,
   type ByteRange,
+  backoffMs,
   type CheckpointArchive,
   type Clock,
   type Compressor,
@@ -201,7 +202,7 @@ export class ArchiveClient {
         timer.cancel();
         unsubscribe();
       }
-      await sleep(clock, FIRST_BACKOFF_MS * 2 ** (attempt - 1) * (0.5 + random.next()), signal);
+      await sleep(clock, backoffMs(FIRST_BACKOFF_MS, attempt - 1) * (0.5 + random.next()), signal);
     }
   }
 

@@ -120,7 +120,7 @@ export interface RecoverSettings extends OfflineSettings {
 
 /** The longest that a node waits for a checkpoint. Checkpointing a large state takes minutes. */
 const MAX_TIMEOUT_MS = 3_600_000;
-const DEFAULT_TIMEOUT_MS = 60_000;
+const DEFAULT_BACKUP_TIMEOUT_MS = 60_000;
 
 /** @throws UsageError. */
 export function backupSettings(file: string, flags: Flags): BackupSettings {
@@ -129,7 +129,7 @@ export function backupSettings(file: string, flags: Flags): BackupSettings {
     ...clientAccess(flags),
     fresh: take(flags, 'fresh', checks.flag, false),
     force: take(flags, 'force', checks.flag, false),
-    timeoutMs: take(flags, 'timeout', checks.duration(1, MAX_TIMEOUT_MS), DEFAULT_TIMEOUT_MS),
+    timeoutMs: take(flags, 'timeout', checks.duration(1, MAX_TIMEOUT_MS), DEFAULT_BACKUP_TIMEOUT_MS),
     json: take(flags, 'json', checks.flag, false),
   };
 }

@@ -27,7 +27,7 @@ const REDIS_PORT = '6379';
  * The default timeout allows for a failover: a node can take ten seconds to fail a command, after which the copy sends the command
  * again.
  */
-const DEFAULT_TIMEOUT_MS = 30_000;
+const DEFAULT_COPY_TIMEOUT_MS = 30_000;
 const MAX_TIMEOUT_MS = 3_600_000;
 
 /** @throws UsageError. */
@@ -51,7 +51,7 @@ export function copySettings(
     match: take<string | null>(flags, 'match', checks.text, null),
     replace: take(flags, 'replace', checks.flag, false),
     stateFile: take(flags, 'state-file', checks.path, `smalti-${direction}.json`),
-    timeoutMs: take(flags, 'timeout', checks.duration(1, MAX_TIMEOUT_MS), DEFAULT_TIMEOUT_MS),
+    timeoutMs: take(flags, 'timeout', checks.duration(1, MAX_TIMEOUT_MS), DEFAULT_COPY_TIMEOUT_MS),
     json: take(flags, 'json', checks.flag, false),
   };
 }

@@ -1,3 +1,4 @@
+import { backoffMs } from '@smalti/core';
 import type { JobBackoff } from '@smalti/keyspace/wire';
 import { warnOfIneffective } from './ineffective-options.ts';
 import { failureOf } from './job-error.ts';
@@ -18,8 +19,8 @@ export function retryDelayMs(
 ): number {
   const { at, job, failures } = lease;
   const backoff = job.extras.backoff ?? (retryMs === undefined ? ofQueue : null);
-  if (backoff !== null) return backoffMs(lease, backoff, failures);
-  const defaultMs = backoffMs(lease, DEFAULT_BACKOFF, job.attempt - 1);
+  if (backoff !== null) return jobBackoffMs(lease, backoff, failures);
+  const defaultMs = jobBackoffMs(lease, DEFAULT_BACKOFF, job.attempt - 1);
   let problem: string;
   try {
     const ms: unknown = typeof retryMs === 'function' ? retryMs(job.attempt) : (retryMs ?? defaultMs);
@@ -35,12 +36,12 @@ export function retryDelayMs(
   return defaultMs;
 }
 
-function backoffMs(
+function jobBackoffMs(
   { at }: JobLease,
   { delayMs, maxDelayMs, jitterPercent }: JobBackoff,
   doublings: number,
 ): number {
-  const fullMs = Math.min(delayMs * 2 ** Math.min(doublings, 53), maxDelayMs, MAX_DELAY_MS);
+  const fullMs = backoffMs(delayMs, doublings, Math.min(maxDelayMs, MAX_DELAY_MS));
   if (jitterPercent === 0) return fullMs;
   const share = (Math.min(jitterPercent, 100) / 100) * at.client.random.next();
   return Math.ceil(fullMs * (1 - share));

@@ -1,4 +1,4 @@
-import { SmaltiError, type Timer } from '@smalti/core';
+import { DEFAULT_CALL_TIMEOUT_MS, SmaltiError, type Timer } from '@smalti/core';
 import { MAX_LOCK_NAME_BYTES, TRANSACTION_LOCK_PREFIX, TRANSACTION_LOCK_TTL_MS } from '@smalti/keyspace/wire';
 import { Claim } from '../locks/claim.ts';
 import { Waiters } from '../locks/waiters.ts';
@@ -15,7 +15,6 @@ import { type Place, WaitQueues } from '../waiting/wait-queues.ts';
  * Neither mechanism is needed for correctness, which rests on the conditions of each write.
  */
 
-const DEFAULT_TIMEOUT_MS = 10_000;
 /** The first caller in a key's wait queue takes the lock after this many conflicts. */
 const MAX_CONFLICTS = 2;
 /** Another process may keep the lock for ever. So a caller waits for it at most this long, or half of the time that it has left. */
@@ -76,7 +75,7 @@ export class Turn {
     maxTurnMs: number,
     message: (timeoutMs: number) => string,
   ) {
-    const { timeoutMs = DEFAULT_TIMEOUT_MS } = options;
+    const { timeoutMs = DEFAULT_CALL_TIMEOUT_MS } = options;
     this.#client = client;
     this.#contention = contentionOf(client);
     this.#maxTurnMs = maxTurnMs;

@@ -1,5 +1,12 @@
 import { type ArchiveClient, type ArchiveUploader, type LogSource, partsOf } from '@smalti/backup';
-import { type ClusterId, type CommittedLog, invariant, type Manifest, type Timer } from '@smalti/core';
+import {
+  backoffMs,
+  type ClusterId,
+  type CommittedLog,
+  invariant,
+  type Manifest,
+  type Timer,
+} from '@smalti/core';
 import type { GroupEvent, Platform } from '@smalti/raft';
 import type { AnyGroup, ArchiveStatus, KvCheckpoints } from '../service/index.ts';
 import { type ArchiveCalendar, archiveCalendar, type CalendarDeps } from './archive-calendar.ts';
@@ -65,7 +72,7 @@ interface Leadership {
   hasAnsweredFork: boolean;
   error: string | null;
   retryAt: number;
-  retryMs: number;
+  failures: number;
   isBusy: boolean;
 }
 
@@ -270,7 +277,7 @@ export class Archiver {
       hasAnsweredFork: false,
       error: null,
       retryAt: now,
-      retryMs: MIN_RETRY_MS,
+      failures: 0,
       isBusy: false,
     };
     this.#rememberElection(leadership).catch(() => {});
@@ -321,17 +328,14 @@ export class Archiver {
       leadership.completeAt = Math.max(completeAt, leadership.completeAt ?? completeAt);
       leadership.uploaded = index;
       leadership.error = null;
-      leadership.retryMs = MIN_RETRY_MS;
+      leadership.failures = 0;
       this.#uploads.done += 1;
     } catch (error) {
       if (signal.aborted) return;
       leadership.error = error instanceof Error ? error.message : String(error);
-      logger.warn('the backup to the archive failed', {
-        reason: leadership.error,
-        retryAfterMs: leadership.retryMs,
-      });
-      leadership.retryAt = clock.now() + leadership.retryMs;
-      leadership.retryMs = Math.min(MAX_RETRY_MS, 2 * leadership.retryMs);
+      const retryAfterMs = backoffMs(MIN_RETRY_MS, leadership.failures++, MAX_RETRY_MS);
+      logger.warn('the backup to the archive failed', { reason: leadership.error, retryAfterMs });
+      leadership.retryAt = clock.now() + retryAfterMs;
       this.#uploads.failed += 1;
     } finally {
       leadership.isBusy = false;

@@ -1,4 +1,12 @@
-import { abortedError, type Clock, type Outcome, onAbort, type SmaltiError, type Timer } from '@smalti/core';
+import {
+  abortedError,
+  type Clock,
+  DEFAULT_CALL_TIMEOUT_MS,
+  type Outcome,
+  onAbort,
+  type SmaltiError,
+  type Timer,
+} from '@smalti/core';
 import {
   type Answer,
   type CallOptions,
@@ -11,11 +19,6 @@ import {
 import type { Gateway } from './gateway.ts';
 import { SendWindow } from './send-window.ts';
 
-/**
- * A call without `timeoutMs` fails when no call in its queue has succeeded for this long. This is also the longest that a call waits for
- * a newer machine version.
- */
-const DEFAULT_TIMEOUT_MS = 10_000;
 /** While calls wait, the queue checks deadlines, the machine version and the group's capacity at this interval. */
 const POLL_MS = 10;
 /** The memory of a waiting call besides its arguments: its record, promises and closures. */
@@ -63,7 +66,10 @@ export interface CallQueueDeps<Command, Query, Result> {
   readonly timeoutHint?: () => string;
 }
 
-/** Sends commands and strong reads through one handle in call order. A call waits here until the group has capacity for it. */
+/**
+ * Sends commands and strong reads through one handle in call order. A call waits here until the group has capacity for it. Without
+ * `timeoutMs`, it fails when no call has succeeded for the default timeout, which also bounds its wait for a newer machine version.
+ */
 export class CallQueue<Command, Query, Result> {
   readonly #deps: CallQueueDeps<Command, Query, Result>;
   #first: Call | null = null;
@@ -157,7 +163,8 @@ export class CallQueue<Command, Query, Result> {
       return true;
     }
     const mayAwaitVersion =
-      now < call.calledAt + Math.min(DEFAULT_TIMEOUT_MS, call.options.timeoutMs ?? DEFAULT_TIMEOUT_MS);
+      now <
+      call.calledAt + Math.min(DEFAULT_CALL_TIMEOUT_MS, call.options.timeoutMs ?? DEFAULT_CALL_TIMEOUT_MS);
     const verdict = this.#window.admit({
       command: request.command as Command,
       bytes,
@@ -215,7 +222,7 @@ export class CallQueue<Command, Query, Result> {
 
   #deadlineOf({ calledAt, options: { timeoutMs } }: Call): number {
     return timeoutMs === undefined
-      ? Math.max(calledAt, this.#progressAt) + DEFAULT_TIMEOUT_MS
+      ? Math.max(calledAt, this.#progressAt) + DEFAULT_CALL_TIMEOUT_MS
       : calledAt + timeoutMs;
   }
 

@@ -1,4 +1,4 @@
-import type { Clock, Logger, Timer } from '@smalti/core';
+import { backoffMs, type Clock, type Logger, type Timer } from '@smalti/core';
 import type { KvMachine } from '@smalti/keyspace';
 import type { FreeMemory, MemoryUse } from '@smalti/raft';
 import { type KvGroup, type KvMemory, UNSHARED_FRACTION } from '../service/index.ts';
@@ -58,7 +58,7 @@ export class NodeMemory implements KvMemory {
   #group: KvGroup | null = null;
   #timer: Timer;
   #collectAt = 0;
-  #collectMs = MIN_COLLECT_MS;
+  #futileCollections = 0;
   #stateAtCollect = 0;
   #warnedAt = Number.NEGATIVE_INFINITY;
   /** The node reports again as soon as the size of its state leaves this range. */
@@ -219,13 +219,12 @@ export class NodeMemory implements KvMemory {
     const now = clock.now();
     const [inHeap, , whole] = this.#uses();
     if (inHeap.used < inHeap.limit && whole.used < whole.limit) {
-      this.#collectMs = MIN_COLLECT_MS;
+      this.#futileCollections = 0;
       this.#collectAt = now;
     } else if (now >= this.#collectAt) {
       heap.collect();
       this.#stateAtCollect = this.#deps.state.memory;
-      this.#collectAt = now + this.#collectMs;
-      this.#collectMs = Math.min(MAX_COLLECT_MS, 2 * this.#collectMs);
+      this.#collectAt = now + backoffMs(MIN_COLLECT_MS, this.#futileCollections++, MAX_COLLECT_MS);
     }
   }
 

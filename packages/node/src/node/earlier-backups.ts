@@ -1,7 +1,7 @@
 /** Finds the backups of earlier clusters in a node's archive, so that an operator does not mistake an empty cluster for the lost one. */
 import { resolve } from 'node:path';
 import { ArchiveClient, type ArchivedCluster, listClusters } from '@smalti/backup';
-import type { CheckpointArchive, Timer } from '@smalti/core';
+import { backoffMs, type CheckpointArchive, type Timer } from '@smalti/core';
 import type { Platform } from '@smalti/raft';
 import { isS3Url, openArchive } from '../archive/open-archive.ts';
 import { type KvEarlierBackups, showCommand } from '../service/index.ts';
@@ -61,7 +61,7 @@ export class EarlierBackups implements KvEarlierBackups {
 
   /** Describes the backups and how to restore them, or returns null if there are none. It stays pending while the archive fails. */
   async describe(): Promise<string | null> {
-    this.#listing ??= new Promise((listed) => this.#list(listed, MIN_RETRY_MS));
+    this.#listing ??= new Promise((listed) => this.#list(listed));
     const listing = await this.#listing;
     const own = this.#ownCluster();
     const others = listing.filter(({ cluster }) => cluster !== own);
@@ -96,13 +96,13 @@ export class EarlierBackups implements KvEarlierBackups {
     this.#retry?.cancel();
   }
 
-  #list(listed: (clusters: readonly ArchivedCluster[]) => void, retryMs: number): void {
+  #list(listed: (clusters: readonly ArchivedCluster[]) => void, failures = 0): void {
     const { signal } = this.#closed;
     listClusters(new ArchiveClient(this.#archive, this.#ports, 1), signal).then(listed, (error: Error) => {
       if (signal.aborted) return;
       this.#problem = error.message;
-      const again = () => this.#list(listed, Math.min(MAX_RETRY_MS, 2 * retryMs));
-      this.#retry = this.#ports.clock.setTimer(retryMs, again);
+      const again = () => this.#list(listed, failures + 1);
+      this.#retry = this.#ports.clock.setTimer(backoffMs(MIN_RETRY_MS, failures, MAX_RETRY_MS), again);
     });
   }
 }

@@ -10,8 +10,6 @@ import type { Limits, ReadOptions, Timing } from './options.ts';
 
 const MIB = 1024 * 1024;
 
-/** The timeout of a call that sets none, in milliseconds. */
-export const DEFAULT_TIMEOUT_MS = 10_000;
 /** The maximum number of entries in one proposal. */
 export const MAX_BATCH_ENTRIES = 16_384;
 /** The maximum bytes of commands in one proposal, or in one batch forwarded to the leader. A single command may be larger. */

@@ -1,5 +1,4 @@
-import { type Clock, type Outcome, SmaltiError } from '@smalti/core';
-import { DEFAULT_TIMEOUT_MS } from '../api/defaults.ts';
+import { type Clock, DEFAULT_CALL_TIMEOUT_MS, type Outcome, SmaltiError } from '@smalti/core';
 import { because, Overloaded, retryAfter } from '../api/errors.ts';
 import type { ReadyOptions } from '../api/group.ts';
 import type { Limits } from '../api/options.ts';
@@ -211,7 +210,7 @@ export class Admission {
 
   /** Returns true if the backlog could not take `more` additional commands. */
   #isBacklogged(more: number): boolean {
-    return this.#backlog.refusal(this.#commands.calls + more, DEFAULT_TIMEOUT_MS) !== null;
+    return this.#backlog.refusal(this.#commands.calls + more, DEFAULT_CALL_TIMEOUT_MS) !== null;
   }
 
   /** Releases the capacity of a settled command. */

@@ -1,11 +1,11 @@
-import type { Clock, Entry, Index } from '@smalti/core';
-import { DEFAULT_TIMEOUT_MS, type GroupLimits } from '../api/defaults.ts';
+import { type Clock, DEFAULT_CALL_TIMEOUT_MS, type Entry, type Index } from '@smalti/core';
+import type { GroupLimits } from '../api/defaults.ts';
 import { Overloaded, retryAfter } from '../api/errors.ts';
 import { entryMemoryBytes } from '../engine/log/entry-window.ts';
 import { DrainRate } from './drain-rate.ts';
 
 /** A proposal should commit within this many milliseconds, because after that its callers may have timed out. */
-const MAX_COMMIT_DELAY_MS = DEFAULT_TIMEOUT_MS / 2;
+const MAX_COMMIT_DELAY_MS = DEFAULT_CALL_TIMEOUT_MS / 2;
 /** This many uncommitted entries are always allowed, because they can be written and sent as one batch. */
 const MIN_BACKLOG_ENTRIES = 256;
 
@@ -123,7 +123,7 @@ export class Backlog {
 
   /** Returns the error for a call that timed out waiting for log capacity, or null if no call is waiting for log capacity. */
   late(waiting: number): Overloaded | null {
-    return this.isFull ? this.#overloaded(waiting, DEFAULT_TIMEOUT_MS) : null;
+    return this.isFull ? this.#overloaded(waiting, DEFAULT_CALL_TIMEOUT_MS) : null;
   }
 
   /** Estimates how many calls can be committed within `timeoutMs` at the recent rate; infinity if the rate is unknown. */

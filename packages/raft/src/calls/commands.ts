@@ -2,6 +2,7 @@ import {
   ByteWriter,
   type CommandId,
   type Cursor,
+  DEFAULT_CALL_TIMEOUT_MS,
   encodeEnvelope,
   type Index,
   InFlightMap,
@@ -15,7 +16,6 @@ import {
   sessionKeyOf,
   type Term,
 } from '@smalti/core';
-import { DEFAULT_TIMEOUT_MS } from '../api/defaults.ts';
 import { aborted, offline, overtaken, sessionUnknown, unknownOutcome } from '../api/errors.ts';
 import type { CommandOptions } from '../api/group.ts';
 import type { CommandPreparer } from '../api/preparer.ts';
@@ -162,7 +162,7 @@ export class Commands {
     const { limits } = this.#context;
     const only = commands.length === 1 && kind.type !== 'feed' ? commands[0] : undefined;
     const bytes = sizeOf(commands, kind, limits, only !== undefined && options.large);
-    const inMs = kind.type === 'fill' ? null : (timeoutMs ?? DEFAULT_TIMEOUT_MS);
+    const inMs = kind.type === 'fill' ? null : (timeoutMs ?? DEFAULT_CALL_TIMEOUT_MS);
     this.#admission.admit(calls?.share ?? null, bytes, inMs);
     const request = this.#add(commands, kind, calls, bytes, settle);
     if (only !== undefined && (only.length > limits.maxCommandBytes || this.#preparer?.wants(only))) {
@@ -182,7 +182,7 @@ export class Commands {
 
   #wake(): void {
     this.#isAwake = true;
-    this.#usual = this.#deadlines.in(DEFAULT_TIMEOUT_MS);
+    this.#usual = this.#deadlines.in(DEFAULT_CALL_TIMEOUT_MS);
     this.#context.wake();
   }
 

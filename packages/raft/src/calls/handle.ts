@@ -3,12 +3,12 @@ import {
   type Codec,
   type Cursor,
   copyOf,
+  DEFAULT_CALL_TIMEOUT_MS,
   isBytes,
   type Outcome,
   SmaltiError,
   type StateMachine,
 } from '@smalti/core';
-import { DEFAULT_TIMEOUT_MS } from '../api/defaults.ts';
 import { callError, handleClosed } from '../api/errors.ts';
 import type {
   Answer,
@@ -181,7 +181,7 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
     return refusal === null ? this.#port.admission.ready(this.#calls, options) : Promise.reject(refusal);
   }
 
-  hasRoom(bytes: number | null, timeoutMs = DEFAULT_TIMEOUT_MS): boolean {
+  hasRoom(bytes: number | null, timeoutMs = DEFAULT_CALL_TIMEOUT_MS): boolean {
     const { admission } = this.#port;
     const { share } = this.#calls;
     return bytes === null

@@ -1,5 +1,4 @@
-import { type Index, onAbort, type SmaltiError } from '@smalti/core';
-import { DEFAULT_TIMEOUT_MS } from '../api/defaults.ts';
+import { DEFAULT_CALL_TIMEOUT_MS, type Index, onAbort, type SmaltiError } from '@smalti/core';
 import { aborted, unanswered } from '../api/errors.ts';
 import type { CallOptions } from '../api/options.ts';
 import type { GroupContext } from '../group/context.ts';
@@ -103,7 +102,7 @@ export class Reads {
         // Later reads of the same handle were waiting for this one.
         calls.run();
       },
-      deadline: this.#deadlines.in(options.timeoutMs ?? DEFAULT_TIMEOUT_MS),
+      deadline: this.#deadlines.in(options.timeoutMs ?? DEFAULT_CALL_TIMEOUT_MS),
       awaitedIndex: null,
       unlisten: null,
     };

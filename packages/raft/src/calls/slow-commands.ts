@@ -1,4 +1,5 @@
 import {
+  DEFAULT_CALL_TIMEOUT_MS,
   decodeEnvelope,
   type EntryDraft,
   EntryKind,
@@ -8,7 +9,7 @@ import {
   type Term,
   type Timer,
 } from '@smalti/core';
-import { DEFAULT_TIMEOUT_MS, LARGE_COMMAND_FACTOR } from '../api/defaults.ts';
+import { LARGE_COMMAND_FACTOR } from '../api/defaults.ts';
 import type { ProposalPosition } from '../engine/io.ts';
 import { slowCommandLimitMs } from '../engine/timing.ts';
 import type { GroupContext } from '../group/context.ts';
@@ -96,7 +97,7 @@ export class SlowCommands {
    * have been queued during one hold before it was parked, and needs another to run.
    */
   get #maxWaitMs(): number {
-    return Math.max(MIN_WAIT_MS, DEFAULT_TIMEOUT_MS - 2 * this.#maxMs - COMMIT_MS);
+    return Math.max(MIN_WAIT_MS, DEFAULT_CALL_TIMEOUT_MS - 2 * this.#maxMs - COMMIT_MS);
   }
 
   /** Called at the end of each event loop turn, before anything is proposed. `busy` is true while a proposal must wait. */

@@ -1,4 +1,5 @@
 import {
+  backoffMs,
   type Cursor,
   type Entry,
   type Index,
@@ -46,7 +47,8 @@ export class CatchUp {
   /** The next strategy to try, and whether it is due. */
   #next = 0;
   #due = false;
-  #pauseMs: number;
+  /** How often all strategies have failed since the last verified progress. */
+  #failedRounds = 0;
   #pause: Timer | null = null;
   #leader: PeerId | null = null;
   #failure: SyncStatus['failure'] = null;
@@ -56,7 +58,6 @@ export class CatchUp {
     this.#ways = ways;
     this.#stallMs = stallMs;
     this.#counters = counters;
-    this.#pauseMs = host.port.timing.electionMs;
   }
 
   get status(): Pick<SyncStatus, 'session' | 'failure'> {
@@ -179,7 +180,7 @@ export class CatchUp {
         return leader;
       },
       progressed: () => {
-        this.#pauseMs = this.#host.port.timing.electionMs;
+        this.#failedRounds = 0;
       },
       ended: (ending) => {
         if (this.#session === session) this.#ended(episode, way.codecs.name, ending);
@@ -212,7 +213,7 @@ export class CatchUp {
       this.#counters.done += 1;
       this.close();
       this.#failure = null;
-      this.#pauseMs = this.#host.port.timing.electionMs;
+      this.#failedRounds = 0;
       logger.info(`the ${strategy} sync session finished`, {
         epoch: engineSession.epoch,
         at: ending.done.index,
@@ -230,9 +231,13 @@ export class CatchUp {
     this.#exhausted(failed, strategy);
   }
 
+  get #pauseMs(): number {
+    return backoffMs(this.#host.port.timing.electionMs, this.#failedRounds, MAX_PAUSE_MS);
+  }
+
   #exhausted(failed: SmaltiError, strategy: string): void {
     const pause = this.#pauseMs;
-    this.#pauseMs = Math.min(MAX_PAUSE_MS, 2 * pause);
+    this.#failedRounds += 1;
     this.#failure = { code: failed.code, message: failed.message, strategy };
     this.#host.port.platform.logger.warn(
       `this node cannot catch up: ${failed.message}: every strategy failed; retrying in ${pause} ms`,

@@ -1,4 +1,5 @@
 import {
+  backoffMs,
   type CheckpointFormat,
   type CheckpointOutcome,
   type Configuration,
@@ -59,7 +60,7 @@ export class Agreement {
   } | null = null;
   #wroteAt: number | null = null;
   /** The pause before the next checkpoint marker entry. It keeps a snapshot that always fails from being read without a break. */
-  #backoff: { readonly ms: number; readonly until: number } | null = null;
+  #backoff: { readonly failures: number; readonly until: number } | null = null;
 
   constructor(
     rules: AgreementRules,
@@ -104,11 +105,9 @@ export class Agreement {
     if (verdict.type === 'disputed') return this.#close({ verdict: 'disputed', marker });
     if (quorumIsLost(open.configuration, (key) => this.#reportsNoRoot(key, marker))) {
       const waitMs = this.#close({ verdict: 'abandoned', marker });
-      const ms = Math.min(
-        this.#backoff === null ? FIRST_BACKOFF_MS : 2 * this.#backoff.ms,
-        this.#rules.abandonMs,
-      );
-      if (this.#written !== null) this.#backoff = { ms, until: now + ms };
+      const failures = this.#backoff?.failures ?? 0;
+      const until = now + backoffMs(FIRST_BACKOFF_MS, failures, this.#rules.abandonMs);
+      if (this.#written !== null) this.#backoff = { failures: failures + 1, until };
       return waitMs;
     }
     if (this.#known?.index !== marker || this.#known.term !== term) {

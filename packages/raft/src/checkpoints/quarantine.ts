@@ -1,5 +1,6 @@
 import {
   type Anchor,
+  backoffMs,
   type Cursor,
   type Index,
   keyOf,
@@ -61,7 +62,8 @@ export class Quarantine {
     null;
   /** No local repair starts before this time, so that a chunk that fails again and again cannot keep the node busy. */
   #localAt = 0;
-  #localPauseMs = REPAIR_MS;
+  /** How many reads in a row have failed without the node getting further. */
+  #failures = 0;
   /** The highest index that was applied when a read failed, or -1. */
   #failedAt = -1;
   /** After a paged state was repaired, calls are refused until this index is applied again, so that reads do not go back in time. */
@@ -113,8 +115,8 @@ export class Quarantine {
     if (this.#unreadable !== null) return;
     const hasAdvanced = applied > this.#failedAt;
     this.#failedAt = Math.max(this.#failedAt, applied);
-    this.#localPauseMs = hasAdvanced ? REPAIR_MS : Math.min(2 * this.#localPauseMs, MAX_LOCAL_PAUSE_MS);
-    if (!hasAdvanced) this.#localAt = now + this.#localPauseMs;
+    this.#failures = hasAdvanced ? 0 : this.#failures + 1;
+    if (!hasAdvanced) this.#localAt = now + backoffMs(REPAIR_MS, this.#failures, MAX_LOCAL_PAUSE_MS);
     this.#unreadable = { why: { at, damage }, stage: this.#why === null ? 'due' : 'peers' };
     this.#servesFrom = Math.max(this.#servesFrom ?? 0, applied) as Index;
     if (this.#why === null) this.#enter({ at, damage });
@@ -138,7 +140,7 @@ export class Quarantine {
       if (isImpossible) this.#adviseIfAlone(unreadable.why);
       this.#deps.context.wake();
     });
-    if (hasBegun) this.#localAt = now + this.#localPauseMs;
+    if (hasBegun) this.#localAt = now + backoffMs(REPAIR_MS, this.#failures, MAX_LOCAL_PAUSE_MS);
     else unreadable.stage = 'due';
     return hasBegun ? Number.POSITIVE_INFINITY : BUSY_MS;
   }

@@ -1,6 +1,7 @@
 import {
   type Bond,
   type ClusterId,
+  DEFAULT_CALL_TIMEOUT_MS,
   type Discovery,
   type Member,
   type MemberKey,
@@ -10,7 +11,6 @@ import {
   SmaltiError,
 } from '@smalti/core';
 import type { GroupMessage } from '@smalti/wire';
-import { DEFAULT_TIMEOUT_MS } from '../api/defaults.ts';
 import { callError, closed } from '../api/errors.ts';
 import type { CallOptions } from '../api/options.ts';
 import { waitFor } from '../api/wait-for.ts';
@@ -173,7 +173,7 @@ export class DiscoveryBootstrap {
       const text = `init is refused: this node may only join cluster ${cluster}. To create a new one, start it without cluster (--cluster)`;
       throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
     }
-    const { timeoutMs = DEFAULT_TIMEOUT_MS + this.#options.listenMs } = options;
+    const { timeoutMs = DEFAULT_CALL_TIMEOUT_MS + this.#options.listenMs } = options;
     const late = () => callError('TIMEOUT', `init timed out after ${timeoutMs} ms: ${this.#why}`, 'unknown');
     return waitFor(
       platform.clock,

@@ -1,4 +1,5 @@
 import {
+  DEFAULT_CALL_TIMEOUT_MS,
   EntryKind,
   type EntryName,
   encodeSkip,
@@ -14,7 +15,6 @@ import {
   sameEntry,
   showCursor,
 } from '@smalti/core';
-import { DEFAULT_TIMEOUT_MS } from '../api/defaults.ts';
 import { callError, skipRefused } from '../api/errors.ts';
 import type { MachineFailureStatus, SkipOptions, SkippedCommand } from '../api/skips.ts';
 import { atOnce, waitFor } from '../api/wait-for.ts';
@@ -99,7 +99,7 @@ export class CommandSkipper {
 
   /** Implements {@link Group.skip}. */
   skip(number: number, options: SkipOptions): Promise<SkippedCommand> {
-    const { reason, timeoutMs = DEFAULT_TIMEOUT_MS } = options;
+    const { reason, timeoutMs = DEFAULT_CALL_TIMEOUT_MS } = options;
     const late = (): SmaltiError => {
       const text = `timed out waiting for the skip of entry ${number} to commit: it is in the log, and may still commit`;
       return callError('TIMEOUT', text, 'unknown');

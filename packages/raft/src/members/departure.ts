@@ -1,5 +1,11 @@
-import { type Index, keyOf, type MemberKey, membersOf, SmaltiError } from '@smalti/core';
-import { DEFAULT_TIMEOUT_MS } from '../api/defaults.ts';
+import {
+  DEFAULT_CALL_TIMEOUT_MS,
+  type Index,
+  keyOf,
+  type MemberKey,
+  membersOf,
+  SmaltiError,
+} from '@smalti/core';
 import { callError } from '../api/errors.ts';
 import { hasQuorum, isObserver, isVoter, votersOf } from '../engine/state/quorum.ts';
 import { closeLimitMs, closeStallMs, voterCloseStallMs } from '../engine/timing.ts';
@@ -254,7 +260,7 @@ export class Departure {
   }
 
   async #retire(remove: boolean, options: LeaveOptions, spentMs = 0): Promise<Index> {
-    const { force = false, timeoutMs = DEFAULT_TIMEOUT_MS } = options;
+    const { force = false, timeoutMs = DEFAULT_CALL_TIMEOUT_MS } = options;
     let reason = 'no leader has answered';
     try {
       return await this.#requests.ask(

@@ -1,5 +1,6 @@
 import {
   type Configuration,
+  DEFAULT_CALL_TIMEOUT_MS,
   type Index,
   keyOf,
   type MemberKey,
@@ -10,7 +11,6 @@ import {
   wrongResult,
 } from '@smalti/core';
 import { type GroupMessage, MAX_ADDRESSES } from '@smalti/wire';
-import { DEFAULT_TIMEOUT_MS } from '../api/defaults.ts';
 import { because } from '../api/errors.ts';
 import type { CallOptions } from '../api/options.ts';
 import { waitFor } from '../api/wait-for.ts';
@@ -139,7 +139,7 @@ export class MemberRequests {
    * @throws SmaltiError `MEMBERSHIP_REFUSED`, `TIMEOUT`, `ABORTED` or `GROUP_CLOSED`.
    */
   ask(request: MemberRequest, options: RequestOptions = {}): Promise<Index> {
-    const { timeoutMs = DEFAULT_TIMEOUT_MS } = options;
+    const { timeoutMs = DEFAULT_CALL_TIMEOUT_MS } = options;
     let last = 'no leader responded';
     const late = (): SmaltiError =>
       because(

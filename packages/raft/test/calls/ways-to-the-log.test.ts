@@ -1,5 +1,6 @@
 import { getEventListeners } from 'node:events';
 import {
+  DEFAULT_CALL_TIMEOUT_MS,
   decodeEnvelope,
   type Entry,
   type EntryDraft,
@@ -14,7 +15,7 @@ import {
 import { Simulation } from '@smalti/simulator';
 import type { GroupMessage } from '@smalti/wire';
 import { describe, expect, it } from 'vitest';
-import { DEFAULT_TIMEOUT_MS, limitsOf, MAX_BATCH_BYTES } from '../../src/api/defaults.ts';
+import { limitsOf, MAX_BATCH_BYTES } from '../../src/api/defaults.ts';
 import type { Limits } from '../../src/api/options.ts';
 import { Admission } from '../../src/calls/admission.ts';
 import { Backlog } from '../../src/calls/backlog.ts';
@@ -188,7 +189,7 @@ describe('a forwarded command', () => {
     arrive(0);
     answer();
     ask(2);
-    await sim.runFor(1.1 * DEFAULT_TIMEOUT_MS);
+    await sim.runFor(1.1 * DEFAULT_CALL_TIMEOUT_MS);
     for (const value of [1, 2])
       expect(ends[value]).toMatchObject({ code: 'OVERLOADED', outcome: 'not-applied', retryable: true });
     // The sequence numbers of the refused commands are consumed, and then nothing is pending.
@@ -198,7 +199,7 @@ describe('a forwarded command', () => {
     forwarding.turn();
     arrive(0);
     answer();
-    await sim.runFor(1.1 * DEFAULT_TIMEOUT_MS);
+    await sim.runFor(1.1 * DEFAULT_CALL_TIMEOUT_MS);
     expect(ends[3]).toMatchObject({ code: 'UNKNOWN_OUTCOME' });
   });
 

@@ -76,7 +76,7 @@ const OPTIONS: OptionNames<ExploreOptions> = {
   plugins: true,
 };
 const DEFAULT_NOW = Date.UTC(2030, 0, 1);
-const DEFAULT_TIMEOUT_MS = 3_600_000;
+const DEFAULT_RUN_TIMEOUT_MS = 3_600_000;
 const DEFAULT_FAULTS_MS = 60_000;
 const MAX_CLIENTS = 100;
 
@@ -119,7 +119,7 @@ export function explore<Command, Query, Result>(
 export function explore(options: ExploreOptions, scenario: Scenario<Smalti>): Promise<void>;
 export async function explore(options: ExploreOptions, scenario: Scenario<never>): Promise<void> {
   checkOptions('explore', options, OPTIONS);
-  const { seeds, clients = 3, now = DEFAULT_NOW, timeoutMs = DEFAULT_TIMEOUT_MS, ...rest } = options;
+  const { seeds, clients = 3, now = DEFAULT_NOW, timeoutMs = DEFAULT_RUN_TIMEOUT_MS, ...rest } = options;
   const list: unknown = Number.isSafeInteger(seeds)
     ? Array.from({ length: Number(seeds) }, (_, at) => at + 1)
     : seeds;

@@ -1,6 +1,7 @@
 import type { Clock, Timer } from '../../../ports/clock.ts';
 import type { Random } from '../../../ports/random.ts';
 import type { MemberKey } from '../../../vocabulary/ids.ts';
+import { backoffMs, withJitter } from '../../delays.ts';
 import type { BondLimits } from './limits.ts';
 
 /** The redial interval for an address that leads to this node itself or to an already bonded peer. The address may be reassigned later. */
@@ -53,9 +54,8 @@ export class Dial {
     this.#isOwn = false;
     this.#rest = null;
     const { limits, random } = this.#deps;
-    const longest = Math.min(limits.redialMaxMs, limits.redialMinMs * 2 ** Math.min(this.#failures, 20));
-    this.#failures += 1;
-    this.#again(longest * (0.5 + random.next() / 2));
+    const longest = backoffMs(limits.redialMinMs, this.#failures++, limits.redialMaxMs);
+    this.#again(withJitter(longest, random));
   }
 
   /** Pauses dialling, because there is a bond with the node at this address, made by this dial or otherwise. */
