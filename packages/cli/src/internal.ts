@@ -1,8 +1,12 @@
 /** Used by the tests that run commands against the servers of `@smalti/server`. These exports are not a public API. */
-export * from './backup/index.ts';
-export * from './bench/latencies.ts';
-export * from './bench/run-bench.ts';
-export * from './client/index.ts';
-export * from './copy/run-copy.ts';
-export { type Actions, runProgram } from './program/index.ts';
-export * from './settings/index.ts';
+
+export { runClient } from './admin/run-admin.ts';
+export { runBackup, runVerify } from './backup/run-backup.ts';
+export { Latencies } from './bench/latencies.ts';
+export { runBench } from './bench/run-bench.ts';
+export { runCopy } from './copy/run-copy.ts';
+export { type Actions, runProgram } from './program/program.ts';
+export type { ClientCommand, ClientSettings } from './settings/admin-settings.ts';
+export type { BackupSettings } from './settings/backup-settings.ts';
+export type { BenchSettings } from './settings/bench-settings.ts';
+export { copySettings } from './settings/copy-settings.ts';

@@ -1,15 +1,20 @@
 import type { NodeParts } from '@smalti/node';
-import { forNodeUser, runBackup, runRestore, runVerify } from './backup/index.ts';
-import { runBench } from './bench/index.ts';
-import { runClient } from './client/index.ts';
-import { runDoctor } from './doctor/index.ts';
-import { runNodeProcess } from './process/index.ts';
-import { ExitCode, type Output, runProgram } from './program/index.ts';
-import { lastLineHere } from './progress/index.ts';
-import { runRecover, terminal } from './recovery/index.ts';
-import type { OfflineSettings } from './settings/index.ts';
-import { lastingOutput, runStart } from './start/index.ts';
-import { guardStartup } from './startup-signals.ts';
+import { runClient } from './admin/run-admin.ts';
+import { runBackup, runVerify } from './backup/run-backup.ts';
+import { runRestore } from './backup/run-restore.ts';
+import { runBench } from './bench/run-bench.ts';
+import { forNodeUser } from './data-directory/directory-owner.ts';
+import { runDoctor } from './doctor/run-doctor.ts';
+import { runNodeProcess } from './node/run-node.ts';
+import { type Output, runProgram } from './program/program.ts';
+import { terminal } from './recover/ask-terminal.ts';
+import { runRecover } from './recover/run-recover.ts';
+import type { OfflineSettings } from './settings/config-module.ts';
+import { runStart } from './start/run-start.ts';
+import { ExitCode } from './terminal/output.ts';
+import { guardStartup } from './terminal/startup-signals.ts';
+import { lastLineHere } from './terminal/status-line.ts';
+import { lastingOutput } from './terminal/streams.ts';
 
 /** How long pending output may take to flush before the process exits. */
 const FLUSH_MS = 500;

@@ -1,8 +1,9 @@
 import type { ArchivedCheckpoint, ArchivedHistory } from '@smalti/backup';
 import { KEYSPACE_SIGNATURE } from '@smalti/node/internal';
-import { table } from '../client/table.ts';
-import type { Output } from '../program/index.ts';
-import { showBytes, withProgress } from '../progress/index.ts';
+import type { Output } from '../program/program.ts';
+import { showBytes } from '../terminal/amounts.ts';
+import { withProgress } from '../terminal/progress.ts';
+import { table } from '../terminal/table.ts';
 import { type ArchiveSource, showPoint, signal, timeOf } from './archive-source.ts';
 import { type Drop, dropsIn, type Flush, flushesIn } from './losses.ts';
 

@@ -14,7 +14,8 @@ import {
 import { SmaltiError, silentLogger } from '@smalti/core';
 import { ArchiveMemory, isS3Url, openArchive, RestoreMarker, UsageError } from '@smalti/node/internal';
 import { nodePlatform } from '@smalti/platform-node';
-import { type BackupSource, unixTimeOf } from '../settings/index.ts';
+import type { BackupSource } from '../settings/backup-settings.ts';
+import { unixTimeOf } from '../settings/restore-target.ts';
 
 /** A command is interrupted by ending its process, so its requests are never aborted. */
 export const signal: AbortSignal = new AbortController().signal;

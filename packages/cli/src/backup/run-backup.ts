@@ -1,16 +1,19 @@
 import { type VerifiedArchive, verifyArchive } from '@smalti/backup';
 import { decodeMachineVersion, EntryKind, payloadOf } from '@smalti/core';
 import { nodeHasher } from '@smalti/platform-node';
-import { type Failure, printFailure } from '../client/index.ts';
-import { ExitCode, type Output } from '../program/index.ts';
-import { showTime, withProgress } from '../progress/index.ts';
-import type { BackupSettings, VerifySettings } from '../settings/index.ts';
+import { BackupFile, type Stdin } from '../backup-file/backup-file.ts';
+import { openDestination, type Stdout } from '../backup-file/destination.ts';
+import { type BackupSummary, showSummary, summaryOf } from '../backup-file/summary.ts';
+import type { Output } from '../program/program.ts';
+import type { Failure } from '../requests/ask-node.ts';
+import { printFailure } from '../requests/print-failure.ts';
+import type { BackupSettings, VerifySettings } from '../settings/backup-settings.ts';
+import { showTime } from '../terminal/amounts.ts';
+import { ExitCode } from '../terminal/output.ts';
+import { withProgress } from '../terminal/progress.ts';
 import { showList } from './archive-list.ts';
 import { type ArchivedState, ArchiveSource, signal } from './archive-source.ts';
-import { BackupFile, type Stdin } from './backup-file.ts';
-import { openDestination, type Stdout } from './destination.ts';
-import { type ArchiveRequest, checkpointsOf, fetchArchive } from './fetch-archive.ts';
-import { type BackupSummary, showSummary, summaryOf } from './summary.ts';
+import { type ArchiveRequest, checkpointsOf, fetchArchive } from './fetch-backup.ts';
 
 /** How long each node waits for a majority before an older checkpoint is considered. That is enough for an election. */
 const QUORUM_WAIT_MS = 5_000;

@@ -24,13 +24,14 @@ import {
 } from '@smalti/node/internal';
 import { nodeHasher } from '@smalti/platform-node';
 import { appendArchived, type Founding, foundFrom, goOnFrom } from '@smalti/raft';
-import { ExitCode, type Output } from '../program/index.ts';
-import { withProgress } from '../progress/index.ts';
-import type { RestoreSettings } from '../settings/index.ts';
+import { BackupFile, type Stdin } from '../backup-file/backup-file.ts';
+import { called, NewNode } from '../data-directory/new-node.ts';
+import { type MadeNode, startCommands } from '../data-directory/start-instructions.ts';
+import type { Output } from '../program/program.ts';
+import type { RestoreSettings } from '../settings/backup-settings.ts';
+import { ExitCode } from '../terminal/output.ts';
+import { withProgress } from '../terminal/progress.ts';
 import { ArchiveSource, signal } from './archive-source.ts';
-import { BackupFile, type Stdin } from './backup-file.ts';
-import { called, NewNode } from './new-node.ts';
-import { type MadeNode, startCommands } from './start-commands.ts';
 
 /** A smaller lead of the old cluster's time is gone before the new cluster has started. */
 const CLOCK_TOLERANCE_MS = 1_000;

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
+import { type OwnKeys, randomText } from './bench-keys.ts';
 import { Latencies } from './latencies.ts';
 import { type Entrance, LoadConnection } from './load-connection.ts';
-import { type OwnKeys, randomText } from './own-keys.ts';
 
 /** The kind of workload. */
 export type Work = 'writes' | 'strong reads' | 'half of each';

@@ -1,11 +1,13 @@
-import { type Failure, printFailure } from '../client/index.ts';
-import { ExitCode, type Output } from '../program/index.ts';
-import { showBytes } from '../progress/index.ts';
-import type { BenchSettings } from '../settings/index.ts';
-import { findNodes } from './find-nodes.ts';
+import type { Output } from '../program/program.ts';
+import type { Failure } from '../requests/ask-node.ts';
+import { findNodes } from '../requests/find-nodes.ts';
+import { printFailure } from '../requests/print-failure.ts';
+import type { BenchSettings } from '../settings/bench-settings.ts';
+import { showBytes } from '../terminal/amounts.ts';
+import { ExitCode } from '../terminal/output.ts';
+import { OwnKeys, randomText } from './bench-keys.ts';
 import { type Entrance, LoadConnection } from './load-connection.ts';
 import { type Measured, measure, type Trial, type Work } from './measure.ts';
-import { OwnKeys, randomText } from './own-keys.ts';
 import { showMeasured } from './show-measured.ts';
 
 const WORKS: readonly Work[] = ['writes', 'strong reads', 'half of each'];

@@ -1,4 +1,4 @@
-import { table } from '../client/table.ts';
+import { table } from '../terminal/table.ts';
 import type { Measured } from './measure.ts';
 
 const HEAD = ['WORK', 'CLIENTS', 'BYTES', 'PIPELINE', 'PER SECOND', 'P50 MS', 'P99 MS', 'NOT DONE'];

@@ -1,4 +1,4 @@
-import type { CopySettings } from '../settings/index.ts';
+import type { CopySettings } from '../settings/copy-settings.ts';
 import { copyKey, type KeyOutcome, UNKNOWN_FIELD_TTLS } from './copy-key.ts';
 import type { CopyState } from './copy-state.ts';
 import { type RedisConnection, ReplyError, toLatin1 } from './redis-connection.ts';

@@ -1,10 +1,11 @@
 import { UsageError } from '@smalti/node/internal';
-import { findNodes } from '../bench/find-nodes.ts';
 import { redisFailure } from '../bench/run-bench.ts';
-import { printFailure } from '../client/index.ts';
-import { ExitCode, type Output } from '../program/index.ts';
-import { withProgress } from '../progress/index.ts';
-import type { CopySettings } from '../settings/index.ts';
+import type { Output } from '../program/program.ts';
+import { findNodes } from '../requests/find-nodes.ts';
+import { printFailure } from '../requests/print-failure.ts';
+import type { CopySettings } from '../settings/copy-settings.ts';
+import { ExitCode } from '../terminal/output.ts';
+import { withProgress } from '../terminal/progress.ts';
 import { copyDatabases, type Side, serverInfo } from './copy-databases.ts';
 import { type CopyState, loadState, type Omission, removeState, saveState } from './copy-state.ts';
 import { RedisConnection, type RedisEndpoint, type Reply, ReplyError } from './redis-connection.ts';

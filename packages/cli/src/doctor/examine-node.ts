@@ -16,8 +16,8 @@ import {
   successorOf,
 } from '@smalti/node/internal';
 import { findHolder } from '@smalti/platform-node';
-import { called } from '../backup/index.ts';
-import type { ProgressCallback } from '../progress/index.ts';
+import { called } from '../data-directory/new-node.ts';
+import type { ProgressCallback } from '../terminal/progress.ts';
 import { damage, damageOf, type Finding, note } from './finding.ts';
 import { type CheckpointReport, type ReadCheckpoints, readCheckpoints } from './read-checkpoints.ts';
 import { type GroupReport, readGroup, readLog, readOwner } from './read-log.ts';

@@ -5,12 +5,12 @@ import { ArchiveReader, verifyArchive } from '@smalti/backup';
 import { SmaltiError } from '@smalti/core';
 import { byName, type Plugins, UsageError } from '@smalti/node/internal';
 import { nodeHasher } from '@smalti/platform-node';
-import { BackupFile } from '../backup/backup-file.ts';
-import { type BackupSummary, summaryOf } from '../backup/summary.ts';
-import type { ProgressCallback } from '../progress/index.ts';
+import { BackupFile } from '../backup-file/backup-file.ts';
+import { type BackupSummary, summaryOf } from '../backup-file/summary.ts';
+import { FileName } from '../local-cluster/layout.ts';
+import { type Marker, readMarker } from '../local-cluster/marker.ts';
 import { isWritten } from '../start/is-written.ts';
-import { FileName } from '../start/layout.ts';
-import { type Marker, readMarker } from '../start/marker.ts';
+import type { ProgressCallback } from '../terminal/progress.ts';
 import { examineNode, type NodeReport } from './examine-node.ts';
 import { damageOf, type Finding } from './finding.ts';
 

@@ -1,6 +1,7 @@
-import { ExitCode, type Output } from '../program/index.ts';
-import { withProgress } from '../progress/index.ts';
-import type { DoctorSettings } from '../settings/index.ts';
+import type { Output } from '../program/program.ts';
+import type { DoctorSettings } from '../settings/doctor-settings.ts';
+import { ExitCode } from '../terminal/output.ts';
+import { withProgress } from '../terminal/progress.ts';
 import { examine } from './examine.ts';
 import { isWhole, showReport, verdictOf } from './show-report.ts';
 

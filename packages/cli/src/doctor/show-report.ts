@@ -1,5 +1,5 @@
-import { showSummary } from '../backup/summary.ts';
-import { showBytes } from '../progress/index.ts';
+import { showSummary } from '../backup-file/summary.ts';
+import { showBytes } from '../terminal/amounts.ts';
 import type { Report } from './examine.ts';
 import type { NodeReport } from './examine-node.ts';
 import type { Finding } from './finding.ts';

@@ -1,7 +1,7 @@
 import { lstat, readdir } from 'node:fs/promises';
 import { join, relative, sep } from 'node:path';
 import { CHECKPOINTS } from '@smalti/node/internal';
-import { LOG_FILES } from '../start/fresh.ts';
+import { LOG_FILES } from '../local-cluster/fresh.ts';
 
 /** The disk space that a node's files take, in bytes. */
 export interface Space {

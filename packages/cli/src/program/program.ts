@@ -17,36 +17,28 @@ import {
   withoutSecrets,
 } from '@smalti/node/internal';
 import { Command, CommanderError } from 'commander';
-import type { LastLine } from '../progress/index.ts';
+import { type ClientCommand, type ClientSettings, clientSettings } from '../settings/admin-settings.ts';
 import {
   type BackupSettings,
-  type BenchSettings,
   backupSettings,
-  benchSettings,
-  type ClientCommand,
-  type ClientSettings,
-  type CopySettings,
-  clientSettings,
-  copySettings,
-  type DoctorSettings,
-  dashed,
-  doctorSettings,
-  newNodeFlags,
   type RecoverSettings,
   type RestoreSettings,
   recoverSettings,
   restoreSettings,
-  START_SETTINGS,
-  startSettings,
   type VerifySettings,
   verifySettings,
-  withConfigModule,
-  withNodeConfig,
-} from '../settings/index.ts';
+} from '../settings/backup-settings.ts';
+import { type BenchSettings, benchSettings } from '../settings/bench-settings.ts';
+import { dashed, withConfigModule, withNodeConfig } from '../settings/config-module.ts';
+import { type CopySettings, copySettings } from '../settings/copy-settings.ts';
+import { type DoctorSettings, doctorSettings } from '../settings/doctor-settings.ts';
+import { newNodeFlags } from '../settings/new-node-flags.ts';
+import { START_SETTINGS, startSettings } from '../settings/start-settings.ts';
+import { ExitCode } from '../terminal/output.ts';
+import type { LastLine } from '../terminal/status-line.ts';
+import { addBenchCommand, addClientCommands, addCopyCommands, repeatable } from './admin-commands.ts';
 import { addBackupCommands, type BackupCommand, CONFIG_FLAG } from './backup-commands.ts';
-import { addBenchCommand, addClientCommands, addCopyCommands, repeatable } from './client-commands.ts';
 import { completionOf } from './completion/completion-of.ts';
-import { ExitCode } from './exit-codes.ts';
 import { addTicketCommand, ticketOf } from './ticket-command.ts';
 
 /** The implementations of the commands, called with validated settings. Each returns the exit code. */

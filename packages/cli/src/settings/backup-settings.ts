@@ -11,7 +11,7 @@ import {
   take,
   UsageError,
 } from '@smalti/node/internal';
-import { clientAccess } from './client-settings.ts';
+import { clientAccess } from './admin-settings.ts';
 import { type OfflineSettings, offlineSettings } from './config-module.ts';
 import type { UsualSettings } from './new-node-flags.ts';
 import { restoreTargetOf } from './restore-target.ts';

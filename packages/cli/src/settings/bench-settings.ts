@@ -1,5 +1,5 @@
 import { checks, type Flags, take, UsageError } from '@smalti/node/internal';
-import { type ClientSettings, clientAccess, clientTimeout } from './client-settings.ts';
+import { type ClientSettings, clientAccess, clientTimeout } from './admin-settings.ts';
 
 /** The validated settings of `smalti bench`. Every combination of the values in the list settings is measured. */
 export interface BenchSettings

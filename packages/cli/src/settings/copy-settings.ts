@@ -1,6 +1,6 @@
 import { unescape as decode } from 'node:querystring';
 import { type ClientTls, checked, checks, type Flags, take, UsageError } from '@smalti/node/internal';
-import { type ClientSettings, clientAccess } from './client-settings.ts';
+import { type ClientSettings, clientAccess } from './admin-settings.ts';
 
 /** The validated settings of `smalti import` and `smalti export`. */
 export interface CopySettings

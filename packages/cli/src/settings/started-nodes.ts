@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { FileName, layoutOf, type NodePlace } from '../start/layout.ts';
+import { FileName, layoutOf, type NodePlace } from '../local-cluster/layout.ts';
 
 /** The default data directory and base port of `smalti start`. */
 export const START_DATA = '.smalti';

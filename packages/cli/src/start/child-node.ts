@@ -1,8 +1,13 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import type { StartStage } from '@smalti/node/internal';
-import { isNodeMessage, type NodeMessage, type ParentMessage, type Wish } from '../process/index.ts';
-import type { NodePlace } from './layout.ts';
+import {
+  isNodeMessage,
+  type NodeMessage,
+  type ParentMessage,
+  type Wish,
+} from '../local-cluster/ipc-messages.ts';
+import type { NodePlace } from '../local-cluster/layout.ts';
 
 /** Receives the events of a child node. */
 export interface NodeListener {

@@ -1,7 +1,7 @@
 import { createServer } from 'node:net';
 import { SmaltiError } from '@smalti/core';
 import { listenOn } from '@smalti/node/internal';
-import type { Layout } from './layout.ts';
+import type { Layout } from '../local-cluster/layout.ts';
 
 const USES = [
   ['resp', 'the Redis protocol'],

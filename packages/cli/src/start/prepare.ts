@@ -10,10 +10,10 @@ import {
   type StartSettings,
   UsageError,
 } from '@smalti/node/internal';
-import { removeMade } from './fresh.ts';
+import { removeMade } from '../local-cluster/fresh.ts';
+import { type Layout, layoutOf, type NodePlace } from '../local-cluster/layout.ts';
+import { type Marker, readMarker, writeMarker } from '../local-cluster/marker.ts';
 import { isWritten } from './is-written.ts';
-import { type Layout, layoutOf, type NodePlace } from './layout.ts';
-import { type Marker, readMarker, writeMarker } from './marker.ts';
 import { checkPorts } from './ports.ts';
 
 const DEFAULT_NODES = 3;

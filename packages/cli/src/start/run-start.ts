@@ -1,9 +1,10 @@
 import { declaredMachine, type StartSettings } from '@smalti/node/internal';
-import { ExitCode, type Output } from '../program/index.ts';
-import { takeOverSignals } from '../startup-signals.ts';
-import { Cluster } from './cluster.ts';
-import { writeMarker } from './marker.ts';
+import { writeMarker } from '../local-cluster/marker.ts';
+import type { Output } from '../program/program.ts';
+import { ExitCode } from '../terminal/output.ts';
+import { takeOverSignals } from '../terminal/startup-signals.ts';
 import { prepare } from './prepare.ts';
+import { Cluster } from './supervisor.ts';
 
 /**
  * Runs a group on this machine until it is asked to stop. Returns the exit code.

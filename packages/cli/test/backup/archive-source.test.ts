@@ -5,8 +5,9 @@ import { ArchiveClient, ArchiveUploader, partsOf } from '@smalti/backup';
 import { machineOf, OLD_CLUSTER, TestCheckpoints } from '@smalti/fixtures/checkpoints';
 import { directoryArchive, nodePlatform } from '@smalti/platform-node';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { runRestore, runVerify } from '../../src/backup/index.ts';
-import type { RestoreSettings, VerifySettings } from '../../src/settings/index.ts';
+import { runVerify } from '../../src/backup/run-backup.ts';
+import { runRestore } from '../../src/backup/run-restore.ts';
+import type { RestoreSettings, VerifySettings } from '../../src/settings/backup-settings.ts';
 
 const { signal } = new AbortController();
 let directory: string;

@@ -35,9 +35,9 @@ import { nodePlatform, openDisk } from '@smalti/platform-node';
 import { openChunks } from '@smalti/storage-chunks';
 import { openWal } from '@smalti/storage-wal';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { runRestore } from '../../src/backup/index.ts';
-import { type Actions, runProgram } from '../../src/program/index.ts';
-import type { RestoreSettings } from '../../src/settings/index.ts';
+import { runRestore } from '../../src/backup/run-restore.ts';
+import { type Actions, runProgram } from '../../src/program/program.ts';
+import type { RestoreSettings } from '../../src/settings/backup-settings.ts';
 
 const KEYS = { keys: [Buffer.from('the key of the new group')], exposed: false, doubt: null };
 const platform = nodePlatform();

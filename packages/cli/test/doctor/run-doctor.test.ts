@@ -43,8 +43,8 @@ import { nodePlatform, openDisk } from '@smalti/platform-node';
 import { type ChunksOwner, findChunksOwner, openChunks } from '@smalti/storage-chunks';
 import { openWal } from '@smalti/storage-wal';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
-import { runDoctor } from '../../src/doctor/index.ts';
-import { writeMarker } from '../../src/start/marker.ts';
+import { runDoctor } from '../../src/doctor/run-doctor.ts';
+import { writeMarker } from '../../src/local-cluster/marker.ts';
 import {
   convertToKeptBeside,
   convertToRewriting,

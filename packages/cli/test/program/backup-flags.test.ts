@@ -2,13 +2,13 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
-import { runProgram } from '../../src/program/index.ts';
+import { runProgram } from '../../src/program/program.ts';
 import type {
   BackupSettings,
   RecoverSettings,
   RestoreSettings,
   VerifySettings,
-} from '../../src/settings/index.ts';
+} from '../../src/settings/backup-settings.ts';
 
 let dir: string;
 

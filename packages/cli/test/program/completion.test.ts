@@ -3,7 +3,7 @@ import { THOROUGH } from '@smalti/config/thorough';
 import { checks } from '@smalti/node/internal';
 import { describe, expect, it } from 'vitest';
 import { CHOICES } from '../../src/program/completion/command-shape.ts';
-import { type Actions, runProgram } from '../../src/program/index.ts';
+import { type Actions, runProgram } from '../../src/program/program.ts';
 
 const NOTHING = new Proxy({} as Actions, { get: () => async () => 0 });
 

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, expect, it, vi } from 'vitest';
-import { runProgram } from '../../src/program/index.ts';
+import { runProgram } from '../../src/program/program.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'smalti-config-module-'));
 const [config, keyFile, data] = [join(dir, 'config.mjs'), join(dir, 'key'), join(dir, 'data')];

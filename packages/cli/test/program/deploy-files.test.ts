@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { NodeSettings } from '@smalti/node/internal';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
-import { runProgram } from '../../src/program/index.ts';
+import { runProgram } from '../../src/program/program.ts';
 
 const FOLDER = new URL('../../../../apps/node-cluster/deploy/', import.meta.url);
 const read = (name: string): string => readFileSync(new URL(name, FOLDER), 'utf8');

@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ProcessSettings, StartSettings } from '@smalti/node/internal';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
-import { runProgram } from '../../src/program/index.ts';
-import type { ClientSettings } from '../../src/settings/index.ts';
+import { runProgram } from '../../src/program/program.ts';
+import type { ClientSettings } from '../../src/settings/admin-settings.ts';
 
 let dir: string;
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { JwtValidator } from '@smalti/node/internal';
 import { afterAll, expect, it } from 'vitest';
-import { type Actions, runProgram } from '../../src/program/index.ts';
+import { type Actions, runProgram } from '../../src/program/program.ts';
 
 const SECRET = 's'.repeat(32);
 const folder = mkdtempSync(join(tmpdir(), 'smalti-ticket-'));

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { adminToken, readConfig, readKeyFile } from '@smalti/node/internal';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type Actions, runProgram } from '../../src/program/index.ts';
+import { type Actions, runProgram } from '../../src/program/program.ts';
 
 const BOM = '\ufeff';
 let dir: string;

@@ -22,10 +22,10 @@ import {
   showCommand,
 } from '@smalti/node/internal';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { removeMade } from '../../src/local-cluster/fresh.ts';
+import { layoutOf } from '../../src/local-cluster/layout.ts';
+import { readMarker, writeMarker } from '../../src/local-cluster/marker.ts';
 import { startedNodes } from '../../src/settings/started-nodes.ts';
-import { removeMade } from '../../src/start/fresh.ts';
-import { layoutOf } from '../../src/start/layout.ts';
-import { readMarker, writeMarker } from '../../src/start/marker.ts';
 import { nodeCommand } from '../../src/start/node-command.ts';
 import { checkPorts } from '../../src/start/ports.ts';
 import { type Prepared, prepare as prepareOnly } from '../../src/start/prepare.ts';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freeBase } from '@smalti/config/free-port';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { runStart } from '../../src/start/index.ts';
+import { runStart } from '../../src/start/run-start.ts';
 
 it('calls a machine function once, and closes its machine before a node starts', async () => {
   const data = mkdtempSync(join(tmpdir(), 'smalti-run-start-'));

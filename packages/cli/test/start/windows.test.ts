@@ -9,9 +9,9 @@ import { basename, dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { showCommand } from '@smalti/node/internal';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { removeMade } from '../../src/local-cluster/fresh.ts';
+import { layoutOf, type NodePlace } from '../../src/local-cluster/layout.ts';
 import { ChildNode } from '../../src/start/child-node.ts';
-import { removeMade } from '../../src/start/fresh.ts';
-import { layoutOf, type NodePlace } from '../../src/start/layout.ts';
 
 /** Makes removals fail with EBUSY: once for each name in `scanned`, and always for a lock file that is held. */
 function refuseOpenFiles(scanned: Set<string>): void {
@@ -61,7 +61,7 @@ it('--fresh deletes no file that it holds open, and retries files that another p
 });
 
 describe('a node without signals', () => {
-  const source = pathToFileURL(join(import.meta.dirname, '../../src/process/ipc-rehearsal.ts'));
+  const source = pathToFileURL(join(import.meta.dirname, '../../src/node/demo-mode.ts'));
   /** After a pause, this program reports whether the file `resumed` existed when its event loop continued. */
   const program = `
     import { existsSync } from 'node:fs';

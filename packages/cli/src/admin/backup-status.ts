@@ -1,0 +1,50 @@
+import {
+  type ArchiveOfNode,
+  type ArchiveReport,
+  type BackupReport,
+  backupReport,
+} from '@smalti/node/internal';
+import { showTime } from '../terminal/amounts.ts';
+import { type Body, printable } from '../terminal/format.ts';
+
+/** Describes the backups in one line, followed by a line for each warning. Returns an empty string if no node is known to have an archive. */
+export function backupNews(statuses: readonly Body[]): string {
+  const report = backupsIn(statuses);
+  if (report === null) return '';
+  const lines = [stateLine(report), ...report.warnings.map((text) => `backup warning: ${text}`)];
+  return `\n${lines.map(printable).join('\n')}\n`;
+}
+
+/** Returns the state of the backups according to the statuses of some nodes; null if no node is known to have an archive. */
+function backupsIn(statuses: readonly Body[]): BackupReport | null {
+  // A deposed leader may not know its successor yet, so the highest term comes first, and within it the leader.
+  const sorted = statuses.toSorted(
+    (a, b) => Number(b.term) - Number(a.term) || Number(b.role === 'leader') - Number(a.role === 'leader'),
+  );
+  const reports = [
+    ...sorted.map(({ backups }) => (backups ?? null) as BackupReport | null),
+    // Nodes of release 0.3.0 report only their own archive.
+    backupReport((sorted[0]?.leader ?? null) as string | null, sorted.map(archiveOf)),
+  ].filter((report) => report !== null);
+  return reports.find(({ state }) => state !== 'unknown') ?? reports[0] ?? null;
+}
+
+function archiveOf({ id, voter, archive = null }: Body): ArchiveOfNode {
+  const report =
+    archive === null ? null : ({ warnings: [], ...(archive as Body) } as unknown as ArchiveReport);
+  return { id: String(id), isVoter: voter === true, archive: report };
+}
+
+function stateLine({ state, location, ageMs, reason }: BackupReport): string {
+  const age = ageMs === null ? null : `the last good backup is ${showTime(ageMs)} old`;
+  switch (state) {
+    case 'good':
+      return `backups to ${location} work${age === null ? '' : `; ${age}`}`;
+    case 'pending':
+      return `no backup is known yet in ${location}; the leader's first attempt has not finished`;
+    case 'failing':
+      return `backups to ${location} FAIL, and ${age ?? 'no good backup is known'}: ${reason}`;
+    default:
+      return `the state of the backups to ${location} is unknown: ${reason}`;
+  }
+}

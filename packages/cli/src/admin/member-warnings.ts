@@ -1,0 +1,50 @@
+import { type Body, cell, listOf } from '../terminal/format.ts';
+
+/** Returns whether the reporting node considers the member reachable; null if the response has no such information. */
+export function isReachable(member: Body, { id }: Body): boolean | null {
+  if (typeof member.heard === 'boolean') return member.heard;
+  // Nodes of release 0.1.0 report only whether they are connected to a member (`bonded`). That field is false for the reporting node
+  // itself.
+  return typeof member.bonded === 'boolean' ? member.bonded || member.id === id : null;
+}
+
+/** Returns a line for each membership problem: unreachable voters, and ids that two running nodes share. */
+export function memberNews(body: Body): string {
+  const members = listOf(body.members);
+  const twice = members.flatMap((member, i) => {
+    const other = members.find(({ id }, j) => id === member.id && j > i);
+    const run =
+      other !== undefined && isReachable(member, body) === true && isReachable(other, body) === true;
+    return run ? [twiceLine(member, other)] : [];
+  });
+  return [...silentLine(body), ...twice].map((line) => `${line}\n`).join('');
+}
+
+function silentLine(body: Body): string[] {
+  const voters = listOf(body.members).filter(({ role }) => role === 'voter');
+  const silent = voters.filter((voter) => isReachable(voter, body) === false);
+  if (silent.length === 0) return [];
+  const up = voters.length - silent.length;
+  const spare = up - Math.floor(voters.length / 2) - 1;
+  const names = silent.map(({ id }) => cell(id)).join(', ');
+  if (spare < 0) {
+    const summary = `${cell(body.id)} can reach ${up} of ${voters.length} voters (unreachable: ${names})`;
+    return [`${summary}: writes through this node fail until it reaches ${-spare} more`];
+  }
+  const rest =
+    spare === 0
+      ? 'one more failure stops the group'
+      : `the group tolerates ${spare} more ${spare === 1 ? 'failure' : 'failures'}`;
+  return [`${up} of ${voters.length} voters are up (down: ${names}): ${rest}`];
+}
+
+/** Describes two nodes that were started with the same id. The node that started later is usually not a voter. */
+function twiceLine(one: Body, other: Body): string {
+  const [stays, goes] = one.role === 'voter' ? [one, other] : [other, one];
+  const { id, incarnation, address } = goes;
+  return (
+    `two nodes have the id ${cell(id)}, at ${cell(stays.address)} and ${cell(address)}: restart the second ` +
+    'with another --id and an empty directory, and remove its old membership: smalti remove ' +
+    `${cell(id)}@${cell(incarnation)}`
+  );
+}

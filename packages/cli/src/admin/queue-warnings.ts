@@ -1,0 +1,45 @@
+import type { QueueListing, QueueSummary } from '@smalti/node/view';
+import { askNode, type Failure } from '../requests/ask-node.ts';
+import type { ClientSettings } from '../settings/admin-settings.ts';
+import { printable } from '../terminal/format.ts';
+import { stateOf, tableOf } from './work-views.ts';
+
+/** `smalti status` stops reading pages at this many queues, or after this many requests. */
+const MAX_QUEUES = 20;
+const MAX_REQUESTS = 20;
+
+/** The queues that have dead jobs or are paused, or the reason why they are unknown. */
+export type QueueNews =
+  | { readonly queues: readonly QueueSummary[]; readonly hasMore: boolean }
+  | { readonly failure: Failure };
+
+/** Returns null if the node has no such listing, because it runs an older release or a custom machine. */
+export async function askForQueueNews(address: string, settings: ClientSettings): Promise<QueueNews | null> {
+  const queues: QueueSummary[] = [];
+  for (let [query, requests] = ['', 1]; ; requests++) {
+    const request = { method: 'GET', path: `/queues/attention${query}`, body: null } as const;
+    const answer = await askNode(address, request, settings, settings.timeoutMs);
+    if (!answer.ok) return answer.failure.code === 'NOT_FOUND' ? null : { failure: answer.failure };
+    const { queues: found = [], next = null } = answer.body as Partial<QueueListing>;
+    queues.push(...found);
+    if (next === null || queues.length >= MAX_QUEUES || requests === MAX_REQUESTS)
+      return { queues, hasMore: next !== null };
+    query = `?after=${next}`;
+  }
+}
+
+/** Formats the queues with the addresses of their pages in the node's dashboard. Returns an empty string if there are none. */
+export function showQueueNews(news: QueueNews, address: string, { tls }: ClientSettings): string {
+  if ('failure' in news) return `\nthe state of the queues is unknown: ${printable(news.failure.message)}\n`;
+  const dashboard = `${tls == null ? 'http' : 'https'}://${address}/`;
+  const rows = news.queues.map((queue) => [
+    queue.name,
+    stateOf(queue),
+    String(queue.dead),
+    String(queue.waiting),
+    `${dashboard}#queues/${queue.encodedName}/${queue.dead > 0 ? 'dead' : 'waiting'}`,
+  ]);
+  const shown =
+    rows.length === 0 ? '' : `\n${tableOf('queues', ['QUEUE', 'STATE', 'DEAD', 'WAITING', 'PAGE'], rows)}`;
+  return news.hasMore ? `${shown}more queues may have dead jobs or be paused: see ${dashboard}\n` : shown;
+}

@@ -1,0 +1,146 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { JobListing, JobsChanged, Listing, QueueListing, ScheduleListing } from '@smalti/node/view';
+import type { Output } from '../program/program.ts';
+import type { Failure } from '../requests/ask-node.ts';
+import { printFailure } from '../requests/print-failure.ts';
+import type { ClientSettings } from '../settings/admin-settings.ts';
+import type { ChangeCommand, ListCommand, WorkCommand } from '../settings/work-command.ts';
+import { type Body, jsonText, listOf, printable, printableLines } from '../terminal/format.ts';
+import { ExitCode } from '../terminal/output.ts';
+import { askAny } from './ask-any.ts';
+import type { AdminRequest } from './group-requests.ts';
+import { type MeasuredQueue, showChange, showListing } from './work-views.ts';
+
+const MAX_ROWS_PER_REQUEST = 100;
+
+class RequestFailed extends Error {
+  readonly failure: Failure;
+
+  constructor(failure: Failure) {
+    super(failure.message);
+    this.failure = failure;
+  }
+}
+
+/** Runs a command on queues, jobs, schedules or locks, and prints the outcome. Returns the exit code. */
+export async function runWork(
+  command: WorkCommand,
+  settings: ClientSettings,
+  output: Output,
+): Promise<number> {
+  try {
+    return 'limit' in command
+      ? await list(command, settings, output)
+      : await change(command, settings, output);
+  } catch (error) {
+    if (error instanceof RequestFailed) return printFailure(error.failure, settings.json, output);
+    throw error;
+  }
+}
+
+async function list(command: ListCommand, settings: ClientSettings, output: Output): Promise<number> {
+  let listing = await readPages(command, settings);
+  if (command.name === 'queues' && command.sampleMs > 0) {
+    await sleep(command.sampleMs);
+    listing = withThroughput(listing as QueueListing, (await readPages(command, settings)) as QueueListing);
+  }
+  if (command.name === 'jobs' && command.id !== null && (listing as JobListing).jobs.length === 0) {
+    const message = `job ${command.id} not found in queue ${command.queue}: it may have completed`;
+    throw new RequestFailed({ code: 'NOT_FOUND', message, outcome: null, reason: null });
+  }
+  if (command.name === 'schedules' && command.schedule !== null) {
+    // A node of release 0.3.0 ignores the parameter, and lists all schedules.
+    const schedules = (listing as ScheduleListing).schedules.filter(({ name }) => name === command.schedule);
+    listing = { ...listing, schedules } as ScheduleListing;
+    const place =
+      command.queue === null ? '; for a stored schedule, add --queue' : ` in queue ${command.queue}`;
+    const message = `schedule ${command.schedule} not found${place}`;
+    if (schedules.length === 0)
+      throw new RequestFailed({ code: 'NOT_FOUND', message, outcome: null, reason: null });
+  }
+  if (settings.json) output.out(jsonText(listing));
+  else {
+    output.out(showListing(command, listing));
+    const more = listing.next === null ? [] : [`There are more ${command.name}: raise --limit to see them.`];
+    for (const notice of [...listing.notices, ...more]) output.error(printableLines(notice));
+  }
+  return ExitCode.done;
+}
+
+/**
+ * Fetches the pages of a listing up to the command's limit, and concatenates them. Each page has its rows in the field that is named
+ * after the command.
+ */
+async function readPages(command: ListCommand, settings: ClientSettings): Promise<Listing> {
+  const rows: Body[] = [];
+  for (let after: string | null = null; ; ) {
+    const parameters = after === null ? [] : [`after=${after}`];
+    const limit = Math.min(MAX_ROWS_PER_REQUEST, command.limit - rows.length);
+    const isStored = command.name === 'schedules' && command.queue !== null;
+    if (command.name === 'jobs')
+      parameters.push(queryOf({ queue: command.queue, state: command.state, id: command.id, limit }));
+    if (command.name === 'schedules')
+      parameters.push(
+        queryOf({ queue: command.queue, schedule: command.schedule, limit: isStored ? limit : null }),
+      );
+    const path = `/${isStored ? 'stored-' : ''}${command.name}?${parameters.join('&')}`;
+    const body = await send(settings, { method: 'GET', path });
+    const page = body as unknown as Listing;
+    rows.push(...listOf(body[command.name]));
+    after = rows.length > command.limit ? cursorOf(rows[command.limit - 1]) : page.next;
+    if (after === null || rows.length >= command.limit)
+      return { ...page, [command.name]: rows.slice(0, command.limit), next: after };
+  }
+}
+
+/** Returns the pagination cursor that continues after this queue, lock or schedule. Schedules are sorted by queue. */
+function cursorOf(row: Body = {}): string {
+  return String(((row.queue ?? row) as Body).encodedName);
+}
+
+function withThroughput(before: QueueListing, now: QueueListing): QueueListing {
+  const earlier = new Map(before.queues.map(({ encodedName, totals }) => [encodedName, totals]));
+  const seconds = Math.max(1, now.time - before.time) / 1_000;
+  const queues = now.queues.map((queue): MeasuredQueue => {
+    const rate = (outcome: 'completed' | 'failed'): number =>
+      Math.max(0, queue.totals[outcome] - (earlier.get(queue.encodedName) ?? queue.totals)[outcome]) /
+      seconds;
+    return { ...queue, perSecond: { completed: rate('completed'), failed: rate('failed') } };
+  });
+  return { ...now, queues };
+}
+
+async function change(command: ChangeCommand, settings: ClientSettings, output: Output): Promise<number> {
+  const query = queryOf({
+    queue: command.queue,
+    schedule: 'schedule' in command ? command.schedule : null,
+    for: 'forMs' in command ? command.forMs : null,
+    ...('ids' in command ? { id: command.ids.join() || null, state: command.state } : {}),
+    timeout: settings.timeoutMs,
+  });
+  const [path, isAdditive] = [`${pathOf(command)}?${query}`, command.name === 'run-schedule'];
+  const answer = (await send(settings, { method: 'POST', path, isAdditive })) as unknown as JobsChanged;
+  output.out(settings.json ? jsonText(answer) : `${printable(showChange(command, answer))}\n`);
+  const isComplete = answer.done && (!('ids' in command) || answer.changed >= new Set(command.ids).size);
+  return isComplete ? ExitCode.done : ExitCode.failed;
+}
+
+function pathOf(command: ChangeCommand): string {
+  const [action, subject] = command.name.split('-');
+  if ('forMs' in command && command.forMs !== null) return '/admin/queues/pause-for';
+  if ('schedule' in command && command.queue !== null) return `/admin/stored-schedules/${action}`;
+  return `/admin/${subject?.replace(/s?$/, 's')}/${action}`;
+}
+
+/** `URLSearchParams` would write a space as `+`, which the node reads as a plus sign. */
+function queryOf(parameters: Readonly<Record<string, string | number | null>>): string {
+  return Object.entries(parameters)
+    .flatMap(([name, value]) => (value === null ? [] : [`${name}=${encodeURIComponent(value)}`]))
+    .join('&');
+}
+
+async function send(settings: ClientSettings, request: Omit<AdminRequest, 'body'>): Promise<Body> {
+  const answer = await askAny(settings, { ...request, body: null, checkWith: 'audit' });
+  if (!answer.ok) throw new RequestFailed(answer.failure);
+  return answer.body;
+}

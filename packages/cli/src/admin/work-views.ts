@@ -1,0 +1,316 @@
+import type {
+  Excerpt,
+  JobListing,
+  JobSummary,
+  JobsChanged,
+  Listing,
+  LockListing,
+  QueueListing,
+  QueueSummary,
+  Rate,
+  RunSummary,
+  ScheduleFacts,
+  ScheduleListing,
+  StoredScheduleListing,
+} from '@smalti/node/view';
+import type { ChangeCommand, ListCommand } from '../settings/work-command.ts';
+import { showBytes, showTime } from '../terminal/amounts.ts';
+import { NONE, printable, printableLines, timeCell } from '../terminal/format.ts';
+import { table } from '../terminal/table.ts';
+
+/** The number of characters of a job's data or error that fit into a table cell. */
+const MAX_CELL_LENGTH = 60;
+
+/** A queue with its throughput, if that was measured. */
+export interface MeasuredQueue extends QueueSummary {
+  readonly perSecond?: { readonly completed: number; readonly failed: number };
+}
+
+export function showListing(command: ListCommand, listing: Listing): string {
+  switch (command.name) {
+    case 'queues':
+      return showQueues(listing as QueueListing);
+    case 'schedules':
+      if (command.schedule !== null) return (listing as ScheduleListing).schedules.map(showSchedule).join('');
+      return command.queue === null
+        ? showSchedules(listing as ScheduleListing)
+        : showStoredSchedules(listing as StoredScheduleListing);
+    case 'locks':
+      return showLocks(listing as LockListing);
+    default:
+      return command.id === null
+        ? showJobs(listing as JobListing, command.state)
+        : (listing as JobListing).jobs.map(showJob).join('');
+  }
+}
+
+export function showChange(command: ChangeCommand, { changed, done, id }: JobsChanged): string {
+  const queue = `queue ${command.queue}`;
+  const timedOut = ' before the timeout: run the command again, or raise --timeout';
+  switch (command.name) {
+    case 'run-schedule':
+    case 'delete-schedule': {
+      const schedule = `schedule ${command.schedule}${command.queue === null ? '' : ` of ${queue}`}`;
+      return command.name === 'run-schedule' ? `added job ${id} for ${schedule}` : `deleted ${schedule}`;
+    }
+    case 'pause-queue':
+      if (command.forMs === null) return `${queue} ${changed === 0 ? 'was already' : 'is now'} paused`;
+      return changed === 0
+        ? `${queue} was already paused for longer: resume it first to shorten the pause`
+        : `${queue} is now paused for ${exactTime(command.forMs)}`;
+    case 'resume-queue':
+      return `${queue} ${changed === 0 ? 'was already' : 'is now'} active`;
+    case 'delete-queue':
+      return `deleted ${queue}`;
+    case 'drain-queue':
+      return `deleted ${jobCount(changed)} of ${queue}${done ? '' : timedOut}`;
+    default: {
+      const [verb, states] = JOB_CHANGES[command.name];
+      const sum = `${verb} ${jobCount(changed)} of ${queue}`;
+      if (!done) return sum + timedOut;
+      const skipped = new Set(command.ids).size - changed;
+      return skipped > 0 ? `${sum}; ${skipped} not found among the ${states}` : sum;
+    }
+  }
+}
+
+const JOB_CHANGES = {
+  'retry-jobs': ['retried', 'dead or delayed jobs'],
+  'cancel-jobs': ['cancelled', 'running, delayed or waiting jobs, or already cancelled'],
+  'delete-jobs': ['deleted', 'dead, delayed or waiting jobs'],
+} as const;
+
+function showQueues({ queues, time }: QueueListing): string {
+  const head = [
+    'QUEUE',
+    'STATE',
+    'WAITING',
+    'RUNNING',
+    'DELAYED',
+    'DEAD',
+    'OLDEST',
+    'COMPLETED/S',
+    'FAILED/S',
+    'MEMORY',
+    'WORKERS',
+  ];
+  const rows = queues.map((queue: MeasuredQueue) => [
+    queue.name,
+    stateOf(queue),
+    ...[queue.waiting, queue.running, queue.delayed, queue.dead].map(String),
+    since(queue.oldestWaitingAt, time),
+    queue.perSecond?.completed.toFixed(1) ?? NONE,
+    queue.perSecond?.failed.toFixed(1) ?? NONE,
+    showBytes(queue.bytes),
+    workersOf(queue),
+  ]);
+  return tableOf('queues', head, rows);
+}
+
+export function stateOf({ paused, pausedUntil }: QueueSummary): string {
+  if (!paused) return 'active';
+  return pausedUntil == null ? 'paused' : `paused until ${timeCell(pausedUntil)}`;
+}
+
+function workersOf({ workers, mayHaveMoreWorkers }: QueueSummary): string {
+  return workers == null ? '?' : `${workers}${mayHaveMoreWorkers ? '+' : ''}`;
+}
+
+/** Returns a line with the limits that are set, under the names of their options. */
+function showLimits({
+  queueConcurrency,
+  rateLimit,
+  keyConcurrency,
+  keyRateLimit,
+  keepDead,
+}: QueueSummary): string {
+  const rate = ({ limit, windowMs }: Rate): string => `${limit} in ${exactTime(windowMs)}`;
+  const { maxJobs = null, maxAgeMs = null } = keepDead ?? {};
+  const retention = [
+    maxJobs !== null && jobCount(maxJobs),
+    maxAgeMs !== null && `for ${exactTime(maxAgeMs)}`,
+  ];
+  const limits = [
+    queueConcurrency && `queueConcurrency ${queueConcurrency}`,
+    rateLimit && `rateLimit ${rate(rateLimit)}`,
+    keyConcurrency !== 1 && `keyConcurrency ${keyConcurrency}`,
+    keyRateLimit && `keyRateLimit ${rate(keyRateLimit)}`,
+    keepDead && `keepDead ${retention.filter(Boolean).join(' ')}`,
+  ].filter(Boolean);
+  return limits.length === 0 ? '' : `limits: ${limits.join(', ')}\n`;
+}
+
+function showJobs({ jobs, queue }: JobListing, state: string): string {
+  const isDead = state === 'dead';
+  const hasErrors = isDead || jobs.some(({ errors = [] }) => errors.length > 0);
+  const isRunning = state === 'running';
+  const rows = jobs.map((job) => [
+    job.id,
+    timeCell(job.createdAt),
+    String(job.attempts),
+    shortened(textOf(job.data ?? job.result)),
+    ...(hasErrors ? [shortened(job.reason ?? job.errors?.at(-1)?.reason ?? NONE)] : []),
+    ...(isRunning ? [jobStateOf(job)] : []),
+  ]);
+  const head = [
+    'ID',
+    'CREATED',
+    'ATTEMPTS',
+    'DATA',
+    ...(hasErrors ? ['ERROR'] : []),
+    ...(isRunning ? ['STATE'] : []),
+  ];
+  const counts = `${queue.waiting} waiting, ${queue.running} running, ${queue.delayed} delayed, ${queue.dead} dead`;
+  const facts = [
+    counts,
+    `workers: ${workersOf(queue)}`,
+    ...(queue.schedules ? [`stored schedules: ${queue.schedules}`] : []),
+    ...(queue.paused ? [stateOf(queue)] : []),
+  ];
+  return `${tableOf(`${state} jobs`, head, rows)}queue ${printable(queue.name)}: ${facts.join('; ')}\n${showLimits(queue)}`;
+}
+
+function jobStateOf({ state, cancelling }: JobSummary): string {
+  return cancelling ? `${state}, being cancelled` : state;
+}
+
+function showJob(job: JobSummary): string {
+  const fields = {
+    id: job.id,
+    state: jobStateOf(job),
+    attempts: `${job.attempts}${job.lostLeases > 0 ? ` (${job.lostLeases} lost their lease)` : ''}`,
+    priority: job.priority === 0 ? null : String(job.priority),
+    key: job.key,
+    created: timeCell(job.createdAt),
+    due: job.dueAt === null ? null : timeCell(job.dueAt),
+    ended: job.endedAt === null ? null : timeCell(job.endedAt),
+    data: job.data && textOf(job.data),
+    progress: job.progress && textOf(job.progress),
+    result: job.result && textOf(job.result),
+    error: job.reason,
+  };
+  const errors = (job.errors ?? []).map(({ attempt, at, reason }) => [String(attempt), timeCell(at), reason]);
+  return [
+    showFields(fields),
+    ...(errors.length === 0 ? [] : [tableOf('errors', ['ATTEMPT', 'FAILED', 'EARLIER ERROR'], errors)]),
+    ...(job.stack === null ? [] : [printableLines(job.stack)]),
+  ].join('\n');
+}
+
+function showFields(fields: Readonly<Record<string, string | null>>): string {
+  return Object.entries(fields)
+    .flatMap(([name, value]) => (value === null ? [] : [`${name.padEnd(10)}${printable(value)}\n`]))
+    .join('');
+}
+
+const SCHEDULE_HEAD = ['SCHEDULE', 'EXPRESSION', 'TIME ZONE', 'NEXT', 'LAST'];
+
+function scheduleCells({ name, expression, timeZone, nextAt, lastAt }: ScheduleFacts): string[] {
+  return [name, expression, timeZone, ...[nextAt, lastAt].map((at) => (at === null ? NONE : timeCell(at)))];
+}
+
+function showSchedules({ schedules }: ScheduleListing): string {
+  const rows = schedules.map((each) => [
+    ...scheduleCells(each),
+    String(each.queue.dead),
+    each.overdue ? 'overdue: no process runs it' : stateOf(each.queue),
+    each.runs?.[0]?.outcome ?? NONE,
+  ]);
+  return tableOf('schedules', [...SCHEDULE_HEAD, 'DEAD', 'STATE', 'LAST RUN'], rows);
+}
+
+function showStoredSchedules({ schedules, queue }: StoredScheduleListing): string {
+  const rows = schedules.map((each) => [
+    ...scheduleCells(each),
+    each.overdue ? 'overdue' : stateOf(queue),
+    each.runs?.[0]?.outcome ?? NONE,
+    shortened(textOf(each.data)),
+  ]);
+  const subject = `stored schedules in queue ${printable(queue.name)}`;
+  return tableOf(subject, [...SCHEDULE_HEAD, 'STATE', 'LAST RUN', 'DATA'], rows);
+}
+
+function showSchedule(schedule: ScheduleFacts & { readonly data?: Excerpt }): string {
+  const { name, expression, timeZone, overlap = null, nextAt, overdue, data, runs = [] } = schedule;
+  const fields = {
+    schedule: name,
+    cron: expression,
+    'time zone': timeZone,
+    overlap,
+    next: nextAt === null ? NONE : `${timeCell(nextAt)}${overdue ? ' (overdue)' : ''}`,
+    data: data === undefined ? null : textOf(data),
+  };
+  const rows = runs.map((run) => [
+    timeCell(run.scheduledAt),
+    timeCell(run.endedAt),
+    outcomeOf(run),
+    run.jobId ?? NONE,
+    run.reason ?? NONE,
+  ]);
+  return `${showFields(fields)}\n${tableOf('recent runs', ['SCHEDULED', 'ENDED', 'OUTCOME', 'JOB', 'REASON'], rows)}`;
+}
+
+function outcomeOf({ outcome, count, isAtLeast }: RunSummary): string {
+  return count > 1 ? `${outcome} ${count}${isAtLeast ? '+' : ''} times` : outcome;
+}
+
+function showLocks({ locks, time }: LockListing): string {
+  const rows = locks.flatMap(({ name, holders, holderCount, waiterCount, waitingSince }) => {
+    const [first = [NONE, NONE, NONE], ...others] = holders.map(({ token, note, expiresAt }) => [
+      String(token),
+      showTime(Math.max(0, expiresAt - time)),
+      note || NONE,
+    ]);
+    const lock = [name, String(holderCount), String(waiterCount), since(waitingSince, time)];
+    return [[...lock, ...first], ...others.map((holder) => [...lock.map(() => ''), ...holder])];
+  });
+  return tableOf(
+    'locks',
+    ['LOCK', 'HOLDERS', 'WAITERS', 'LONGEST WAIT', 'TOKEN', 'EXPIRES IN', 'NOTE'],
+    rows,
+  );
+}
+
+/** Every cell of a listing passes through this function, so no control character in user text reaches the terminal. */
+export function tableOf(
+  subject: string,
+  head: readonly string[],
+  rows: readonly (readonly string[])[],
+): string {
+  if (rows.length === 0) return `there are no ${subject}\n`;
+  return table(
+    head,
+    rows.map((row) => row.map(printable)),
+  );
+}
+
+function jobCount(count: number): string {
+  return `${count} ${count === 1 ? 'job' : 'jobs'}`;
+}
+
+/** Formats a setting in the largest unit that divides it. */
+function exactTime(ms: number): string {
+  const units = [
+    ['d', 86_400_000],
+    ['h', 3_600_000],
+    ['min', 60_000],
+    ['s', 1_000],
+  ] as const;
+  const [unit, size] = units.find(([, each]) => ms % each === 0) ?? ['ms', 1];
+  return `${ms / size} ${unit}`;
+}
+
+function since(start: number | null, time: number): string {
+  return start === null ? NONE : showTime(Math.max(0, time - start));
+}
+
+function textOf(excerpt: Excerpt | null): string {
+  if (excerpt === null) return NONE;
+  const { text, encoding, truncated, bytes } = excerpt;
+  return `${encoding === 'base64' ? 'base64:' : ''}${text}${truncated ? `… (${showBytes(bytes)})` : ''}`;
+}
+
+function shortened(text: string): string {
+  const characters = [...text];
+  return characters.length > MAX_CELL_LENGTH ? `${characters.slice(0, MAX_CELL_LENGTH - 1).join('')}…` : text;
+}

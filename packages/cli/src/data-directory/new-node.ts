@@ -1,0 +1,113 @@
+import {
+  type ClusterId,
+  type GroupLog,
+  invariant,
+  type LogStore,
+  SmaltiError,
+  type SnapshotStore,
+  type StoreCallback,
+  silentLogger,
+  toHex,
+  toNetworkId,
+  toPeerId,
+} from '@smalti/core';
+import {
+  DirectoryStores,
+  declaredMachine,
+  groupsOf,
+  NodePlugins,
+  RestoreMarker,
+  recordMachine,
+  storeId,
+} from '@smalti/node/internal';
+import { nodePlatform } from '@smalti/platform-node';
+import type { Founder } from '@smalti/raft';
+import type { OfflineSettings } from '../settings/config-module.ts';
+
+/** The identity and location of a new node. */
+export interface NewNodeSettings extends OfflineSettings {
+  readonly data: string;
+  readonly id: string;
+  /** The address at which other nodes will reach the new node. */
+  readonly address: string;
+  readonly network: string;
+}
+
+/** The data directory of a node under construction. The node is the only member of a new cluster, and has no data yet. */
+export class NewNode {
+  readonly founder: Founder;
+  readonly store: SnapshotStore;
+  readonly #log: LogStore;
+  readonly #stores: DirectoryStores;
+
+  private constructor(founder: Founder, log: LogStore, store: SnapshotStore, stores: DirectoryStores) {
+    this.#stores = stores;
+    this.founder = founder;
+    this.#log = log;
+    this.store = store;
+  }
+
+  /**
+   * @param folder the folder for the log.
+   * @throws SmaltiError `STORAGE_*`.
+   */
+  static async make(
+    folder: string,
+    { data, id, address, network, plugins, machine }: NewNodeSettings,
+    keys: readonly Uint8Array[],
+  ): Promise<NewNode> {
+    const platform = nodePlatform({ logger: silentLogger });
+    const { signature } = await declaredMachine(machine);
+    await recordMachine(data, signature);
+    const [group] = groupsOf(toNetworkId(network), keys, platform.hasher, signature);
+    invariant(group !== undefined, 'a group must have a key');
+    const node = toPeerId(id);
+    const cluster = toHex(platform.random.bytes(16)) as ClusterId;
+    await RestoreMarker.create(data, cluster);
+    // A program that opens the directory would otherwise derive another id from its address.
+    await storeId(data, id);
+    const stores = new DirectoryStores(data, new NodePlugins(plugins));
+    const log = await stores.openLog(platform, { node }, folder);
+    const { incarnation } = log.identity;
+    let store: SnapshotStore;
+    try {
+      store = await stores.openCheckpoints(platform, { ...log.identity, group });
+      const lost = [log, store].find(({ durable }) => durable === false);
+      if (lost !== undefined) {
+        await called((done) => store.close(done));
+        const message = `${lost.descriptor.name} keeps nothing after this command exits; configure a durable store`;
+        throw new SmaltiError('BAD_OPTION', message);
+      }
+    } catch (error) {
+      await called((done) => log.close(done));
+      await stores.release();
+      throw error;
+    }
+    const founder = {
+      cluster,
+      group,
+      member: { id: node, incarnation, address, preference: 'normal' },
+    } as const;
+    return new NewNode(founder, log, store, stores);
+  }
+
+  /** Opens the empty log, lets `work` initialize it, and closes it. */
+  async writeLog(work: (log: GroupLog) => Promise<void>): Promise<void> {
+    const log = await called<GroupLog>((done) => this.#log.openGroup(this.founder.group, done));
+    await work(log);
+    await called((done) => log.close(done));
+  }
+
+  async close(): Promise<void> {
+    await called((done) => this.store.close(done));
+    await called((done) => this.#log.close(done));
+    await this.#stores.release();
+  }
+}
+
+/** Wraps a callback-style store call in a promise. */
+export function called<T = void>(submit: (done: StoreCallback<T>) => void): Promise<T> {
+  return new Promise((resolve, reject) => {
+    submit((error, value) => (error === null ? resolve(value) : reject(error)));
+  });
+}

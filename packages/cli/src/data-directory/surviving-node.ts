@@ -1,0 +1,105 @@
+import { access } from 'node:fs/promises';
+import { join } from 'node:path';
+import {
+  type GroupLog,
+  type LogStore,
+  SmaltiError,
+  type SnapshotStore,
+  type StoreIdentity,
+  silentLogger,
+  toPeerId,
+} from '@smalti/core';
+import {
+  CHECKPOINTS,
+  DirectoryStores,
+  declaredMachine,
+  type GroupNaming,
+  groupsNamed,
+  NodePlugins,
+  refuseHeld,
+} from '@smalti/node/internal';
+import { nodePlatform } from '@smalti/platform-node';
+import type { GroupStores } from '@smalti/raft';
+import type { OfflineSettings } from '../settings/config-module.ts';
+import { called } from './new-node.ts';
+
+/** The data directory of a stopped node, opened read-only. Except in a dry run, it is locked against other processes. */
+export class SurvivingNode implements GroupStores {
+  readonly log: GroupLog;
+  readonly checkpoints: SnapshotStore | null;
+  readonly #store: LogStore;
+  readonly #stores: DirectoryStores;
+
+  private constructor(
+    store: LogStore,
+    log: GroupLog,
+    checkpoints: SnapshotStore | null,
+    stores: DirectoryStores,
+  ) {
+    this.#stores = stores;
+    this.#store = store;
+    this.log = log;
+    this.checkpoints = checkpoints;
+  }
+
+  /**
+   * @param settings `data` is the directory, and `id` is the id of the node that owns it.
+   * @throws SmaltiError `STORAGE_LOCKED` if the directory is in use; `STORAGE_FOREIGN` if it belongs to another node or group;
+   * `STORAGE_RANGE` if it has no log; `STORAGE_*`.
+   */
+  static async open(
+    settings: Omit<GroupNaming, 'signature'> &
+      OfflineSettings & { readonly id: string; readonly isDryRun: boolean },
+    keys: readonly Uint8Array[],
+  ): Promise<SurvivingNode> {
+    const platform = nodePlatform({ logger: silentLogger });
+    const { data, id, isDryRun } = settings;
+    // Taking the lock would write to the directory.
+    if (isDryRun) await refuseHeld(data);
+    const { signature } = await declaredMachine(settings.machine);
+    const { named, accept } = groupsNamed({ ...settings, signature }, data, keys, platform.hasher);
+    const stores = new DirectoryStores(data, new NodePlugins(settings.plugins), {
+      readOnly: isDryRun ? 'shared' : true,
+    });
+    const store = await stores
+      .openLog(platform, { node: toPeerId(id), accept })
+      .catch(async (error: unknown) => {
+        await stores.release();
+        throw error;
+      });
+    try {
+      const group = named.find((each) => store.groups.includes(each));
+      if (group === undefined) {
+        throw new SmaltiError('STORAGE_RANGE', `${data}: contains no log; give the data directory of a node`);
+      }
+      const log = await called<GroupLog>((done) => store.openGroup(group, done));
+      const checkpoints = (await isThere(join(data, CHECKPOINTS)))
+        ? await stores.openCheckpoints(platform, { ...store.identity, group })
+        : null;
+      return new SurvivingNode(store, log, checkpoints, stores);
+    } catch (error) {
+      await called((done) => store.close(done));
+      await stores.release();
+      throw error;
+    }
+  }
+
+  get identity(): StoreIdentity {
+    return this.#store.identity;
+  }
+
+  async close(): Promise<void> {
+    const { checkpoints } = this;
+    if (checkpoints !== null) await called((done) => checkpoints.close(done));
+    await called((done) => this.log.close(done));
+    await called((done) => this.#store.close(done));
+    await this.#stores.release();
+  }
+}
+
+async function isThere(path: string): Promise<boolean> {
+  return await access(path).then(
+    () => true,
+    () => false,
+  );
+}

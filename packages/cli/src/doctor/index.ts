@@ -1,1 +1,0 @@
-export { runDoctor } from './run-doctor.ts';

@@ -1,0 +1,56 @@
+import { readSync } from 'node:fs';
+import type { AnyStateMachine } from '@smalti/core';
+import {
+  type KvNode,
+  type KvRehearsal,
+  type Misfortune,
+  type RehearsalView,
+  usesKeyspace,
+} from '@smalti/node/internal';
+import { type ParentMessage, sendToParent } from '../local-cluster/ipc-messages.ts';
+import { SteadyWrites } from './demo-load.ts';
+
+/**
+ * Forwards demo requests from this node's dashboard to the parent process (`smalti start`), and carries out the parent's instructions on
+ * this node.
+ */
+export class IpcRehearsal implements KvRehearsal {
+  view: RehearsalView | null = null;
+  readonly #node: KvNode<AnyStateMachine>;
+  readonly #writes: SteadyWrites | null;
+
+  constructor(node: KvNode<AnyStateMachine>) {
+    this.#node = node;
+    this.#writes = usesKeyspace(node) ? new SteadyWrites(node) : null;
+  }
+
+  /** Listens to the parent process, if there is an IPC channel. */
+  listen(): void {
+    if (process.connected === true)
+      process.on('message', (message) => this.receive(message as ParentMessage));
+  }
+
+  receive(message: ParentMessage): void {
+    if (message.type === 'rehearsal') this.view = message.view;
+    else if (message.type === 'pause') blockUntilInput();
+    else if (message.type === 'cut-off') this.#node.cutOff(message.isCutOff);
+    else if (message.type === 'write') this.#writes?.write(message.isWanted);
+  }
+
+  strike(node: string, misfortune: Misfortune): void {
+    sendToParent({ type: 'strike', node, misfortune });
+  }
+
+  write(isWanted: boolean): void {
+    sendToParent({ type: 'write', isWanted });
+  }
+}
+
+/** Blocks the event loop until the parent process writes a byte to standard input, or exits. */
+function blockUntilInput(): void {
+  try {
+    readSync(0, new Uint8Array(1));
+  } catch {
+    // Windows can report the end of a pipe as an error. The parent is gone, so the node resumes and stops.
+  }
+}

@@ -1,0 +1,188 @@
+import { type AnyStateMachine, type LogFields, type Logger, SmaltiError } from '@smalti/core';
+import {
+  checkEnvironment,
+  type GroupKeys,
+  KvNode,
+  type LogLevel,
+  type NodeEvents,
+  type NodeParts,
+  openTelemetryOfProcess,
+  type ProcessSettings,
+  paceCollector,
+  processHeap,
+} from '@smalti/node/internal';
+import { adaptLogger } from '@smalti/platform-node';
+import { pino } from 'pino';
+import { sendToParent } from '../local-cluster/ipc-messages.ts';
+import { errorLine, exitCodeOf } from '../program/program.ts';
+import { type LogOutput, standardOutput } from '../terminal/log-output.ts';
+import { ExitCode } from '../terminal/output.ts';
+import { lastLineHere } from '../terminal/status-line.ts';
+import { IpcRehearsal } from './demo-mode.ts';
+import { NodeSignals } from './node-signals.ts';
+import { StartupReporter } from './startup-reporter.ts';
+
+/** How long a shutdown may take before the process exits anyway. The limit is longer than the time that the servers take to drain. */
+const STOP_MS = 8_000;
+/**
+ * The same limit for an ephemeral node, whose vote is lost if the process exits too early. Its group waits for the handover for up to a
+ * minute with the default timing.
+ */
+const EPHEMERAL_STOP_MS = 60_000 + STOP_MS;
+/** How often an offline node reports why it is offline. */
+const WAITING_MS = 5_000;
+/** How long a node that bootstraps waits for the archive's listing, before it reports that it could not check for earlier backups. */
+const ARCHIVE_CHECK_MS = 10_000;
+
+type LineWriter = Pick<LogOutput, 'write'>;
+
+/** Runs a node until it is asked to stop, or fails. Returns the exit code. */
+export async function runNodeProcess(
+  settings: ProcessSettings,
+  keys: GroupKeys,
+  deps: NodeParts,
+): Promise<number> {
+  const hasPassword = Boolean(settings.passwordFile ?? settings.passwords?.length);
+  const warnings = checkEnvironment(process.env, hasPassword);
+  const output = standardOutput(2, (count, because) => {
+    // Log this as an error whatever the log level is, because the lost lines had already passed the log level filter.
+    logger.error('log lines were dropped', { count, because });
+  });
+  const lastLine = lastLineHere((text) => output.write(text));
+  const write = (line: string): void => output.write(line);
+  const lines = {
+    write: lastLine === undefined ? write : (line: string) => lastLine.above(() => write(line)),
+  };
+  const logger: Logger = pinoLogger(settings.logLevel, { node: settings.id }, lines);
+  const reporter = new StartupReporter(logger, lastLine);
+  const signals = new NodeSignals();
+  for (const warning of warnings) logger.warn(warning);
+  if (keys.doubt !== null) logger.warn(keys.doubt, { file: settings.keyFile });
+  if (keys.exposed)
+    logger.warn('other users on this machine can read the key file', { file: settings.keyFile });
+  let node: KvNode<AnyStateMachine> | null;
+  try {
+    const events: NodeEvents<AnyStateMachine> = {
+      // A changed V8 flag invalidates the code cache of Node.js's own modules, so the flag is set after they have been loaded.
+      listening: () => paceCollector(processHeap, process.execArgv),
+      online: (each, online) => reportOnline(each, logger, online),
+      reading: (done, all) => reporter.report({ what: 'reading the log', unit: 'bytes', done, all }),
+    };
+    const started = KvNode.start(
+      { ...settings, keyComments: keys.comments ?? [] },
+      keys.keys,
+      logger,
+      events,
+      signals.stopping,
+      deps,
+    );
+    node = await Promise.race([started, signals.stop.then(tooLate)]);
+  } catch (error) {
+    reporter.end();
+    const isAborted = signals.stopping.aborted && error instanceof SmaltiError && error.code === 'ABORTED';
+    if (!isAborted) return fail(error, output);
+    logger.info('stopped', { because: await signals.stop });
+    return ExitCode.done;
+  }
+  if (node === null) {
+    logger.error(`stopped during startup, which did not finish within ${STOP_MS} ms; check the disk`);
+    return ExitCode.failed;
+  }
+  reporter.watch(node);
+  try {
+    return await runNode(node, settings, signals, logger, lines);
+  } finally {
+    reporter.end();
+  }
+}
+
+/** Runs a node after its startup has finished. */
+async function runNode(
+  node: KvNode<AnyStateMachine>,
+  settings: ProcessSettings,
+  signals: NodeSignals,
+  logger: Logger,
+  output: LineWriter,
+): Promise<number> {
+  const { id: _, ...facts } = node.node;
+  logger.info('started', { ...facts, data: settings.data });
+  const telemetry = openTelemetryOfProcess();
+  if (telemetry !== null) node.reportTo(telemetry);
+  const rehearsal = new IpcRehearsal(node);
+  node.rehearsal = rehearsal;
+  rehearsal.listen();
+  sendToParent({ type: 'started', pid: process.pid });
+  if (settings.bootstrap && process.connected === true) void reportEarlierBackups(node);
+  signals.onReload(() => {
+    logger.info(
+      node.hasLiveFiles ? 'SIGHUP: reloading password and certificate files' : 'SIGHUP: nothing to reload',
+    );
+    void node.readFilesAgain();
+  });
+  const waiting = setInterval(() => reportWaitReason(node), WAITING_MS);
+  const end = await Promise.race([signals.stop, node.failed, node.removed]);
+  clearInterval(waiting);
+  // An ephemeral node fails when it is removed, so that its supervisor restarts it as a new member.
+  if (typeof end !== 'string' && (end.code !== 'REMOVED' || settings.ephemeral)) {
+    const code = fail(end, output);
+    await closeInTime(node, logger, STOP_MS);
+    return code;
+  }
+  // Removal is intentional, so it is reported but is not a failure.
+  if (typeof end !== 'string') sendToParent({ type: 'removed', line: errorLine(end).trim() });
+  logger.info('stopping', { because: typeof end === 'string' ? end : end.message });
+  const closed = await closeInTime(node, logger, settings.ephemeral ? EPHEMERAL_STOP_MS : STOP_MS);
+  logger.info('stopped');
+  return closed ? ExitCode.done : ExitCode.failed;
+}
+
+/** A node that is asked to stop during startup finishes starting first. This timeout covers a disk that hangs. */
+function tooLate(): Promise<null> {
+  return new Promise((resolve) => setTimeout(resolve, STOP_MS, null).unref());
+}
+
+async function closeInTime(node: KvNode<AnyStateMachine>, logger: Logger, limitMs: number): Promise<boolean> {
+  let timer: NodeJS.Timeout | undefined;
+  const late = new Promise<'late'>((resolve) => {
+    timer = setTimeout(() => resolve('late'), limitMs);
+  });
+  try {
+    if ((await Promise.race([node.close(), late])) !== 'late') return true;
+    logger.error(`shutdown timed out after ${limitMs} ms; exiting anyway, which is safe for the log`);
+  } catch (error) {
+    logger.error('graceful shutdown failed', { error });
+  } finally {
+    clearTimeout(timer);
+  }
+  return false;
+}
+
+function reportOnline(node: KvNode<AnyStateMachine>, logger: Logger, online: boolean): void {
+  const status = node.group?.status();
+  const leader = status?.leader ?? null;
+  logger.info(online ? 'online' : 'offline', { leader, role: status?.role, term: status?.term });
+  sendToParent({ type: 'online', online, leader, cluster: status?.cluster ?? null });
+}
+
+async function reportEarlierBackups({ earlierBackups }: KvNode<AnyStateMachine>): Promise<void> {
+  // The node logs a failure of this check itself.
+  const text = await earlierBackups?.warningWithin(ARCHIVE_CHECK_MS).catch(() => null);
+  if (text != null) sendToParent({ type: 'warning', text });
+}
+
+function reportWaitReason(node: KvNode<AnyStateMachine>): void {
+  if (node.online) return;
+  sendToParent({ type: 'waiting', why: node.waitsFor });
+}
+
+function fail(error: unknown, output: LineWriter): number {
+  const line = errorLine(error);
+  output.write(line);
+  sendToParent({ type: 'failed', line: line.trim() });
+  return exitCodeOf(error);
+}
+
+/** Returns a logger that writes one line of JSON per event. */
+function pinoLogger(level: LogLevel, fields: LogFields, output: Pick<LogOutput, 'write'>): Logger {
+  return adaptLogger(pino({ level, base: { ...fields } }, output));
+}

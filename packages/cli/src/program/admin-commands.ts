@@ -1,0 +1,192 @@
+import { checks, type Flags } from '@smalti/node/internal';
+import type { Command } from 'commander';
+import type { ClientCommand } from '../settings/admin-settings.ts';
+import { DEFAULT_JOB_LIMIT, DEFAULT_LIST_LIMIT } from '../settings/work-command.ts';
+
+type Run = (name: ClientCommand['name'], words: readonly string[], flags: Flags) => Promise<void>;
+
+/** Adds the commands that talk to a running group over HTTP. */
+export function addClientCommands(program: Command, run: Run): void {
+  const define = (name: ClientCommand['name'], usage: string, text: string): Command => {
+    const command = reaching(program.command(`${name}${usage}`).description(text));
+    return command.action(() => run(name, command.args, command.opts()));
+  };
+  const change = (name: ClientCommand['name'], usage: string, text: string): Command =>
+    define(name, usage, text)
+      .option('--token-file <file>', 'file with the admin token (default: SMALTI_TOKEN)')
+      .option('--token <token>', 'the admin token itself; other users on this machine can see it');
+  const forced = (name: ClientCommand['name'], usage: string, text: string): Command =>
+    change(name, usage, text).option('--force', 'make the change even if the group may lose its quorum');
+
+  define(
+    'status',
+    '',
+    'Show the status, memory, disk use and plugins of each node, and the queues that have dead jobs or are paused.',
+  );
+  define('members', '', 'List the members of the group, according to the first node that responds.');
+  change(
+    'audit',
+    '',
+    'Show the audit log: membership changes, leadership transfers, skips, restores, recoveries and changes to queues.',
+  );
+  forced(
+    'add',
+    ' <node> [address]',
+    'Add a member (ID or ID@INCARNATION). Not needed for nodes started with --join.',
+  ).option('--preference <what>', 'normal, reluctant or observer');
+  forced('remove', ' <nodes...>', 'Remove members in one membership change. The removed nodes shut down.');
+  forced('promote', ' <nodes...>', 'Promote learners to voters.');
+  forced('demote', ' <nodes...>', 'Demote voters to learners.');
+  change('voters', ' <count>', 'Set the odd number of voters that the group aims for.');
+  change(
+    'init',
+    '',
+    'Create the cluster of nodes started with --discover. Run it once, on any of those nodes.',
+  );
+  change('transfer', ' [node]', 'Transfer leadership to the given voter, or to the most up-to-date one.');
+  change(
+    'skip',
+    ' <index>',
+    "Skip the command in a log entry at which every replica's state machine has failed.",
+  ).option('--reason <text>', 'the reason, which is recorded in the log (required)');
+
+  // These commands accept the admin token, because listings can need it: a node that has no password requires the token if the request
+  // addresses the node by a DNS name.
+  const list = (
+    name: ClientCommand['name'],
+    usage: string,
+    text: string,
+    limit = DEFAULT_LIST_LIMIT,
+  ): Command =>
+    change(name, usage, text).option(
+      '--limit <count>',
+      `print at most this many ${name} (default: ${limit})`,
+    );
+  list(
+    'queues',
+    '',
+    'List the job queues with their counts, workers, oldest waiting job, throughput and memory.',
+  ).option('--sample <ms>', 'measure the throughput for this long, such as 10s; 0 omits it (default: 1s)');
+  list(
+    'jobs',
+    ' <queue> [id]',
+    'List the jobs of a queue, or show one job with its data and stack.',
+    DEFAULT_JOB_LIMIT,
+  ).option('--state <state>', 'waiting, delayed, running, dead, completed or cancelled (default: waiting)');
+  list(
+    'schedules',
+    ' [name]',
+    'List the cron schedules with their next and last occurrences, or show one with its recent runs.',
+  ).option('--queue <queue>', 'list the stored schedules of this queue instead of the declared ones');
+  list('locks', '', 'List the locks with their holders and waiters.');
+  change(
+    'pause-queue',
+    ' <queue>',
+    'Stop workers from taking the jobs of a queue. Running jobs finish.',
+  ).option('--for <duration>', 'resume automatically after this long, such as 15m');
+  change('resume-queue', ' <queue>', 'Let workers take the jobs of a paused queue again.');
+  change('drain-queue', ' <queue>', 'Delete the waiting and delayed jobs of a queue, permanently.');
+  change(
+    'delete-queue',
+    ' <queue>',
+    'Delete a queue with all its jobs, results, limits and schedules, permanently.',
+  );
+  change('retry-jobs', ' <queue> [ids...]', 'Make dead or delayed jobs ready to run.').option(
+    '--state <state>',
+    'retry all jobs that are dead, or all that are delayed',
+  );
+  change(
+    'cancel-jobs',
+    ' <queue> [ids...]',
+    'Cancel jobs, also running ones: their signal aborts, and they do not run again.',
+  ).option('--state <state>', 'cancel all jobs in this state: running, delayed or waiting');
+  change('delete-jobs', ' <queue> [ids...]', 'Delete jobs that are not running, permanently.').option(
+    '--state <state>',
+    'delete all jobs in this state: dead, delayed or waiting',
+  );
+  const stored = ['--queue <queue>', 'the queue of the stored schedule whose id is the name'] as const;
+  change('run-schedule', ' <name>', 'Run a cron schedule now, in addition to its occurrences.').option(
+    ...stored,
+  );
+  change(
+    'delete-schedule',
+    ' <name>',
+    'Delete a stored schedule, or one that no process declares any more.',
+  ).option(...stored);
+}
+
+/** Returns a parser for a flag that may be repeated. */
+export function repeatable(combine = checks.joinLists): (later: string, earlier?: string) => string {
+  return (later, earlier) => (earlier === undefined ? later : combine(earlier, later));
+}
+
+/** Adds the flags for locating the nodes and authenticating. */
+function reaching(command: Command, defaultTimeout = '10000'): Command {
+  return command
+    .option(
+      '--http <list>',
+      'the HTTP addresses of nodes, e.g. 127.0.0.1:8001,127.0.0.1:8002; not needed for nodes that smalti start ' +
+        'runs in this folder (default: 127.0.0.1:8001)',
+      repeatable(),
+    )
+    .option('--timeout <ms>', `how long to wait, such as 30s (default: ${defaultTimeout})`)
+    .option('--json', 'print JSON')
+    .option('--password-file <file>', 'file with the client password (default: SMALTI_PASSWORD)')
+    .option('--tls', "connect with TLS, trusting the system's certificate authorities")
+    .option('--tls-ca-file <file>', 'connect with TLS, trusting the certificate authority in this file');
+}
+
+/** Adds the command that benchmarks a running group. */
+export function addBenchCommand(program: Command, run: (flags: Flags) => Promise<void>): void {
+  const command = program
+    .command('bench')
+    .description(
+      'Benchmark a running group with writes, linearizable reads, and a mix. Uses its own keys and deletes them afterwards.',
+    );
+  reaching(command)
+    .option(
+      '--resp <list>',
+      'the Redis addresses of the same nodes, if they differ from those the nodes report, as with published container ports',
+      repeatable(),
+    )
+    .option('--connections <list>', 'concurrent clients; 1,50 measures both (default: 50)', repeatable())
+    .option('--size <list>', 'value size in bytes (default: 100)', repeatable())
+    .option(
+      '--pipeline <list>',
+      'commands that a client sends before it waits for replies (default: 1)',
+      repeatable(),
+    )
+    .option('--keys <count>', 'number of distinct keys (default: 1000)')
+    .option('--seconds <count>', 'duration of each measurement (default: 3)')
+    .action(() => run(command.opts()));
+}
+
+/** Adds the commands that copy keys from and to a Redis server. */
+export function addCopyCommands(
+  program: Command,
+  run: (direction: 'import' | 'export', url: string, flags: Flags) => Promise<void>,
+): void {
+  const ways = {
+    import: 'from a Redis server into the cluster',
+    export: 'from the cluster into a Redis server',
+  };
+  for (const direction of ['import', 'export'] as const) {
+    const command = program
+      .command(`${direction} <url>`)
+      .description(
+        `Copy all keys with their TTLs ${ways[direction]}, such as redis://:password@host:6379. Resumes an interrupted copy.`,
+      );
+    reaching(command, '30s')
+      .option(
+        '--resp <address>',
+        'the Redis address of a node (default: the one that a node in --http reports)',
+      )
+      .option('--match <pattern>', 'copy only the keys that match this glob pattern')
+      .option('--replace', 'copy even if the target is not empty, and overwrite keys with the same names')
+      .option(
+        '--state-file <file>',
+        `file that records the progress until the copy is done (default: smalti-${direction}.json)`,
+      )
+      .action((url: string) => run(direction, url, command.opts()));
+  }
+}

@@ -1,2 +1,0 @@
-export { ExitCode } from './exit-codes.ts';
-export { type Actions, errorLine, exitCodeOf, type Output, runProgram } from './program.ts';

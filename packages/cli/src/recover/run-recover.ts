@@ -1,0 +1,157 @@
+import { realpath } from 'node:fs/promises';
+import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
+import {
+  auditMade,
+  beginRestore,
+  finishRestore,
+  type GroupKeys,
+  giveUp,
+  refuseUsed,
+  successorOf,
+  UsageError,
+} from '@smalti/node/internal';
+import { nodeHasher } from '@smalti/platform-node';
+import { findRemains, foundFromRemains, type Remains } from '@smalti/raft';
+import { NewNode } from '../data-directory/new-node.ts';
+import { startCommands } from '../data-directory/start-instructions.ts';
+import { SurvivingNode } from '../data-directory/surviving-node.ts';
+import type { Output } from '../program/program.ts';
+import type { NewPlace, RecoverSettings } from '../settings/backup-settings.ts';
+import { ExitCode } from '../terminal/output.ts';
+import { type Findings, findingsOf, showFindings } from './findings.ts';
+import { callMembers, refuseRunning } from './running-members.ts';
+
+/** Prompts the user and returns the answer; null if there is no terminal. */
+export type Ask = ((question: string) => Promise<string>) | null;
+
+/**
+ * Creates the first node of a new cluster from one node's data, after showing the possible data loss and getting confirmation. The old
+ * directory is unchanged, except for a file that prevents nodes from starting in it. Returns the exit code.
+ * @throws UsageError if the confirmation is missing or wrong; SmaltiError `ALREADY_BORN` if a member is running, `STORAGE_*`. The command
+ * can then be run again, because the old directory still has all its data.
+ */
+export async function runRecover(
+  settings: RecoverSettings,
+  { keys, comments = [], doubt }: GroupKeys,
+  output: Output,
+  ask: Ask,
+): Promise<number> {
+  const { data, into, json } = settings;
+  if (doubt !== null) output.error(`${settings.keyFile}: ${doubt}\n`);
+  if (into !== null) {
+    await refuseNested(data, into.data);
+    await refuseUsed(into.data);
+  }
+  const successor = await successorOf(data);
+  const old = await SurvivingNode.open({ ...settings, keyComments: comments, isDryRun: into === null }, keys);
+  try {
+    const remains = await findRemains(old, nodeHasher);
+    const call = () => callMembers(remains, old.identity, settings.network, keys);
+    const running = await call();
+    const findings = findingsOf(data, settings.id, remains, running, successor);
+    if (!json) output.out(showFindings(findings));
+    if (into === null) {
+      if (json) output.out(`${JSON.stringify(findings, null, 2)}\n`);
+      return ExitCode.done;
+    }
+    refuseRunning(running, remains, old.identity);
+    await expectWords(settings, findings, ask);
+    // Check again, because the user may have taken a long time to confirm.
+    refuseRunning(await call(), remains, old.identity);
+    const { founder } = await makeNode(settings, into, keys, old, remains);
+    if (json) output.out(`${JSON.stringify({ ...findings, new: { ...into, ...founder } }, null, 2)}\n`);
+    else output.out(nextSteps(settings, findings, { ...into, cluster: founder.cluster }));
+    return ExitCode.done;
+  } finally {
+    await old.close();
+  }
+}
+
+/** Refuses nested directories, because deleting or reinitializing one directory later would destroy the other. */
+async function refuseNested(old: string, made: string): Promise<void> {
+  const [from, to] = [await realPath(old), await realPath(made)];
+  if (!isWithin(from, to) && !isWithin(to, from)) return;
+  throw new UsageError(
+    '--data',
+    made,
+    `must differ from ${old}, and neither directory may contain the other`,
+  );
+}
+
+/** Also returns true if the two paths are equal. */
+function isWithin(inner: string, outer: string): boolean {
+  const way = relative(outer, inner);
+  return way !== '..' && !way.startsWith(`..${sep}`) && !isAbsolute(way);
+}
+
+/** Resolves symbolic links in the part of the path that exists. */
+async function realPath(path: string): Promise<string> {
+  const full = resolve(path);
+  const above = dirname(full);
+  return await realpath(full).catch(async () =>
+    above === full ? full : join(await realPath(above), basename(full)),
+  );
+}
+
+async function expectWords({ yes, json }: RecoverSettings, { words }: Findings, ask: Ask): Promise<void> {
+  const rule = `must be ${JSON.stringify(words)}; nothing was changed`;
+  if (yes !== null) {
+    if (yes === words) return;
+    throw new UsageError('--yes', yes, rule);
+  }
+  if (ask === null || json)
+    throw new UsageError(
+      '--yes',
+      undefined,
+      `is required when there is no terminal to prompt on, and ${rule}`,
+    );
+  const typed = await ask(`To continue, type: ${words}\n> `);
+  if (typed.trim() !== words) throw new UsageError('the confirmation', typed.trim(), rule);
+}
+
+async function makeNode(
+  settings: RecoverSettings,
+  { data, address }: NewPlace,
+  keys: readonly Uint8Array[],
+  old: SurvivingNode,
+  remains: Remains,
+): Promise<NewNode> {
+  const { data: from, id } = settings;
+  const { log: folder, release } = await beginRestore(data);
+  try {
+    const node = await NewNode.make(folder, { ...settings, data, address }, keys);
+    try {
+      await node.writeLog((log) =>
+        foundFromRemains(old, remains, node.founder, { log, checkpoints: node.store }, nodeHasher),
+      );
+    } finally {
+      await node.close();
+    }
+    // Mark the old directory as abandoned first, so that nodes can never start in both the old and the new directory.
+    await giveUp(from, { cluster: node.founder.cluster, data });
+    await finishRestore(data);
+    const detail = `abandon the cluster of ${from}, and recover its data as cluster ${node.founder.cluster}`;
+    await auditMade(data, id, { order: 'recover', detail });
+    return node;
+  } finally {
+    await release();
+  }
+}
+
+function nextSteps(
+  { network, keyFile, config, machine, usual }: RecoverSettings,
+  { directory, id, last, members }: Findings,
+  made: NewPlace & { readonly cluster: string },
+): string {
+  const others = members.filter((member) => member !== id);
+  const warning =
+    others.length === 0
+      ? ''
+      : `${others.join(', ')}: do not start these nodes with their old directories. A majority of them would ` +
+        'revive the old cluster alongside the new one\n';
+  return (
+    `${made.data}: created ${id} of the new cluster ${made.cluster}, with the log up to entry ${last.index}\n` +
+    startCommands({ ...made, id, network, keyFile, config, machine, usual }) +
+    `${directory}: its data is unchanged, but nodes now refuse to start there\n${warning}`
+  );
+}

@@ -1,2 +1,0 @@
-export { terminal } from './ask-terminal.ts';
-export { runRecover } from './run-recover.ts';

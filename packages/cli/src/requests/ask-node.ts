@@ -1,0 +1,181 @@
+import { type ClientRequest, type IncomingMessage, type RequestOptions, request } from 'node:http';
+import { request as requestSecurely } from 'node:https';
+import type { Socket } from 'node:net';
+import { TLSSocket } from 'node:tls';
+import { onAbort } from '@smalti/core';
+import type { ClientTls } from '@smalti/node/internal';
+import type { AdminRequest } from '../admin/group-requests.ts';
+
+/** The outcome of a request, as the node reported it or as the client inferred it. */
+export type NodeAnswer =
+  | { readonly ok: true; readonly body: Readonly<Record<string, unknown>> }
+  | { readonly ok: false; readonly failure: Failure };
+
+type Refused = Extract<NodeAnswer, { readonly ok: false }>;
+
+/** The reason why a request failed, or why its outcome is unknown. */
+export interface Failure {
+  readonly code: string;
+  readonly message: string;
+  readonly outcome: 'not-applied' | 'unknown' | null;
+  /** A machine-readable reason, if the group refused the request. */
+  readonly reason: string | null;
+}
+
+/** The client waits this much longer than the node's own timeout. */
+const SLACK_MS = 2_000;
+const MAX_ANSWER_BYTES = 16 * 1024 * 1024;
+
+/** The credentials and TLS settings for requests to nodes; null for those that are not set. */
+export interface Credentials {
+  readonly token: string | null;
+  readonly password?: string | null;
+  readonly tls?: ClientTls | null;
+}
+
+/** Sends one request to one node, without retries. Never throws. */
+export function askNode(
+  address: string,
+  { method, path, body, isForOperator = false, checkWith }: AdminRequest,
+  credentials: Credentials,
+  timeoutMs: number,
+  cancel?: AbortSignal,
+): Promise<NodeAnswer> {
+  const isChange = method !== 'GET';
+  const { tls = null } = credentials;
+  return new Promise((resolve) => {
+    let connected = false;
+    const fail = (error: NodeJS.ErrnoException): void => {
+      const isLate = error.name === 'AbortError' || error.name === 'TimeoutError';
+      const what = isLate ? 'timed out' : failureOf(error);
+      resolve(
+        connected
+          ? unanswered(address, what, isChange, checkWith)
+          : unreachable(address, error.code ?? what, tls),
+      );
+    };
+    const headers = {
+      ...(body === null ? {} : { 'content-type': 'application/json' }),
+      ...authorizationOf(credentials, isChange || isForOperator),
+    };
+    const signal = AbortSignal.timeout(timeoutMs + SLACK_MS);
+    const abort = (): void => void call.destroy(new Error('cancelled'));
+    const call = beginRequest(address, path, tls, { method, headers, signal }, (response) => {
+      const chunks: Buffer[] = [];
+      let bytes = 0;
+      response.on('data', (chunk: Buffer) => {
+        bytes += chunk.length;
+        if (bytes > MAX_ANSWER_BYTES) response.destroy(new Error('the response is too large'));
+        else chunks.push(chunk);
+      });
+      response.on('error', fail);
+      response.on('end', () => {
+        const text = Buffer.concat(chunks).toString();
+        resolve(understand(address, response.statusCode ?? 0, text, isChange));
+      });
+    });
+    onceConnected(call, () => (connected = true));
+    call.on('error', fail);
+    call.on('close', onAbort([cancel], abort));
+    call.end(body ?? undefined);
+  });
+}
+
+/** Describes an error. For a response that is not HTTP, it suggests which kind of port was reached. */
+export function failureOf(error: NodeJS.ErrnoException & { readonly rawPacket?: Buffer }): string {
+  if (error.code?.startsWith('HPE_') !== true) return error.message;
+  const received = error.rawPacket?.toString('latin1') ?? '';
+  // If the request reached the wrong port of a node, the node's reply includes the correct HTTP address.
+  const [, http] = /that is spoken at ([\w.:[\]-]+)/.exec(received) ?? [];
+  const what = /^[-+:$*]/.test(received)
+    ? 'this is a Redis port, not an HTTP port'
+    : 'this is not an HTTP port';
+  return `${what}; ${http === undefined ? "use the node's --http address" : `use --http ${http}`}`;
+}
+
+/** Starts a request to a node on a new connection. */
+export function beginRequest(
+  address: string,
+  path: string,
+  tls: ClientTls | null,
+  options: RequestOptions,
+  answered: (response: IncomingMessage) => void,
+): ClientRequest {
+  const rest = `${address}${path}`;
+  if (tls === null) return request(`http://${rest}`, { ...options, agent: false }, answered);
+  const trust = tls.ca === null ? {} : { ca: tls.ca };
+  return requestSecurely(`https://${rest}`, { ...options, ...trust, agent: false }, answered);
+}
+
+/** Calls `connected` once the server may have received the request: after the TCP connect or, with TLS, after the handshake. */
+export function onceConnected(call: ClientRequest, connected: () => void): void {
+  call.on('socket', (socket: Socket) => {
+    socket.once(socket instanceof TLSSocket ? 'secureConnect' : 'connect', connected);
+  });
+}
+
+/** Returns the `Authorization` header, if there are credentials. */
+export function authorizationOf(
+  { token, password = null }: Credentials,
+  needsToken: boolean,
+): { authorization?: string } {
+  // Either the token or the password authenticates a request. If a request needs the token and only the password is sent, the node's
+  // reply says so.
+  if (token !== null && (needsToken || password === null)) return { authorization: `Bearer ${token}` };
+  if (password === null) return {};
+  return { authorization: `Basic ${Buffer.from(`default:${password}`).toString('base64')}` };
+}
+
+/** Interprets a response that should be JSON, even if the server is not a Smalti node. */
+export function understand(address: string, status: number, text: string, isChange: boolean): NodeAnswer {
+  let body: Readonly<Record<string, unknown>> | null;
+  try {
+    body = JSON.parse(text) as typeof body;
+  } catch {
+    body = null;
+  }
+  if (typeof body !== 'object' || body === null) {
+    return unanswered(
+      address,
+      `unexpected response with status ${status}; use the node's --http address`,
+      isChange,
+    );
+  }
+  if (status === 200) return { ok: true, body };
+  const { code, message, outcome, reason } = body;
+  const failure = {
+    code: String(code),
+    message: `${address}: ${String(message)}`,
+    outcome: outcome === 'unknown' || outcome === 'not-applied' ? outcome : null,
+    reason: typeof reason === 'string' ? reason : null,
+  } as const;
+  return { ok: false, failure };
+}
+
+/** The Node.js error codes for rejected certificates, and for servers that do not use TLS. */
+const NOT_TRUSTED = /CERT|SIGNATURE|^ERR_TLS/;
+const NO_TLS = /^(?:EPROTO|ERR_SSL)/;
+
+/** Returns the failure for a request that was never sent, because the connection or the TLS handshake failed. */
+export function unreachable(address: string, why: string, tls: ClientTls | null): Refused {
+  let advice = 'give the --http address of a running node';
+  if (tls !== null && NOT_TRUSTED.test(why)) {
+    advice =
+      "give the certificate of its CA with --tls-ca-file, and use a host name that the node's certificate lists";
+  } else if (tls !== null && NO_TLS.test(why))
+    advice = 'if that node does not use TLS, omit --tls and --tls-ca-file';
+  const message = `${address}: cannot be reached (${why}); ${advice}`;
+  return { ok: false, failure: { code: 'UNREACHABLE', message, outcome: 'not-applied', reason: null } };
+}
+
+/** Returns the failure for a request that may have been received, but whose outcome is unknown. */
+export function unanswered(address: string, what: string, isChange: boolean, checkWith = 'members'): Refused {
+  const rest = isChange
+    ? `; the change may have been applied, or may still be: check with smalti ${checkWith}`
+    : '';
+  const outcome = isChange ? 'unknown' : null;
+  return {
+    ok: false,
+    failure: { code: 'NO_ANSWER', message: `${address}: ${what}${rest}`, outcome, reason: null },
+  };
+}

@@ -1,2 +1,0 @@
-export { lastingOutput } from './lasting-output.ts';
-export { runStart } from './run-start.ts';

@@ -1,0 +1,236 @@
+import { readFileSync } from 'node:fs';
+import { isatty } from 'node:tty';
+import { type StartSettings, showCommand } from '@smalti/node/internal';
+import type { Layout, NodePlace } from '../local-cluster/layout.ts';
+import type { Output } from '../program/program.ts';
+import { Bar } from '../terminal/bar.ts';
+import { ExitCode } from '../terminal/output.ts';
+import { ChildNode } from './child-node.ts';
+import { Rehearsal } from './fault-injector.ts';
+import { nodeCommand } from './node-command.ts';
+
+/** How long the nodes may take to stop. This is longer than their own shutdown timeout. */
+const GRACE_MS = 10_000;
+/** Signals within this interval count as one. A single Ctrl-C can arrive twice: from the terminal, and forwarded by a package manager. */
+const SAME_SIGNAL_MS = 500;
+/** How often the nodes that are not online yet are listed. */
+const WAITING_REPORT_INTERVAL_MS = 10_000;
+
+type ClusterSettings = StartSettings & { readonly machineName?: string | undefined };
+
+/** Supervises the nodes of `smalti start`, and prints their status. */
+export class Cluster {
+  readonly #layout: Layout;
+  readonly #settings: ClusterSettings;
+  readonly #program: readonly string[];
+  #cluster: string | null;
+  readonly #onBootstrap: (cluster: string) => void;
+  readonly #output: Output;
+  readonly #nodes: ChildNode[] = [];
+  readonly #announced = new Set<ChildNode>();
+  readonly #bar: Bar | null;
+  #ready = false;
+  #stopping = false;
+  #stoppedAt = 0;
+  #end: (code: number) => void = () => {};
+  readonly #rehearsal = new Rehearsal({
+    nodes: () => this.#nodes.filter((node) => !node.removed),
+    startAgain: (node) => this.#launch(node.place),
+    print: (line) => this.#print(line),
+  });
+
+  /**
+   * @param cluster the nodes' cluster id, if it is known.
+   * @param onBootstrap called once when the id becomes known.
+   */
+  constructor(
+    layout: Layout,
+    settings: ClusterSettings,
+    program: readonly string[],
+    output: Output,
+    cluster: string | null,
+    onBootstrap: (cluster: string) => void,
+  ) {
+    this.#cluster = cluster;
+    this.#onBootstrap = onBootstrap;
+    this.#layout = layout;
+    this.#settings = settings;
+    this.#program = program;
+    this.#output = output;
+    this.#bar = output.lastLine ? new Bar(output.lastLine) : null;
+  }
+
+  /** Runs until it is asked to stop, or no node is left. Returns the exit code. */
+  async run(): Promise<number> {
+    const ended = new Promise<number>((resolve) => {
+      this.#end = resolve;
+    });
+    for (const place of this.#layout.nodes) this.#launch(place);
+    const waitingTimer = setInterval(() => this.#printWaitingNodes(), WAITING_REPORT_INTERVAL_MS);
+    const code = await ended;
+    clearInterval(waitingTimer);
+    return code;
+  }
+
+  /** Stops every node. A later call kills the nodes that are still shutting down. */
+  stop(): void {
+    if (this.#stopping) {
+      if (performance.now() - this.#stoppedAt < SAME_SIGNAL_MS) return;
+      for (const node of this.#nodes) node.kill('SIGKILL');
+      return;
+    }
+    this.#stopping = true;
+    this.#stoppedAt = performance.now();
+    this.#showStage();
+    this.#print('stopping');
+    for (const node of this.#nodes) node.stop();
+    const late = setTimeout(() => {
+      for (const node of this.#nodes) node.kill('SIGKILL');
+    }, GRACE_MS);
+    void Promise.all(this.#nodes.map((node) => node.ended)).then(() => {
+      clearTimeout(late);
+      this.#end(ExitCode.done);
+    });
+  }
+
+  /** Launches a node, replacing any earlier process of the same node. */
+  #launch(place: NodePlace): void {
+    const node = new ChildNode(place, this.#command(place), {
+      changed: () => this.#changed(),
+      advanced: () => this.#showStage(),
+      warned: (text) => this.#output.error(`warning: ${text}\n`),
+      wished: (wish) => {
+        if (!this.#stopping) this.#rehearsal.fulfil(wish);
+      },
+    });
+    const before = this.#nodes.findIndex((each) => each.place === place);
+    this.#nodes.splice(before < 0 ? this.#nodes.length : before, 1, node);
+    void node.ended.then((reason) => {
+      this.#showStage();
+      this.#lost(node, reason);
+      this.#rehearsal.share();
+    });
+  }
+
+  get #living(): readonly ChildNode[] {
+    return this.#nodes.filter((node) => node.alive);
+  }
+
+  #changed(): void {
+    this.#checkNodes();
+    this.#rehearsal.share();
+  }
+
+  /** Updates the status line with the progress of the node that is furthest from being online. */
+  #showStage(): void {
+    const busy = this.#nodes.flatMap(({ place, stage }) => (stage === null ? [] : [{ id: place.id, stage }]));
+    const [last] = busy.toSorted((a, b) => a.stage.done / a.stage.all - b.stage.done / b.stage.all);
+    const isShown = last !== undefined && !this.#stopping;
+    this.#bar?.show(isShown ? { ...last.stage, what: `${last.id}  ${last.stage.what}` } : null);
+  }
+
+  #command(place: NodePlace): string[] {
+    return nodeCommand(this.#program, this.#layout, place, this.#settings, this.#cluster);
+  }
+
+  #checkNodes(): void {
+    if (this.#stopping) return;
+    const clusterId = this.#nodes.find((node) => node.cluster !== null)?.cluster ?? null;
+    if (this.#cluster === null && clusterId !== null) {
+      this.#cluster = clusterId;
+      this.#onBootstrap(clusterId);
+    }
+    for (const node of this.#nodes) {
+      if (!node.online || this.#announced.has(node)) continue;
+      this.#announced.add(node);
+      const { id, resp, http } = node.place;
+      const redis = this.#settings.machine === undefined ? `  redis ${resp}` : '';
+      this.#print(`${id}  online${redis}  http ${http}  pid ${node.pid}`);
+    }
+    const living = this.#living;
+    if (this.#ready || living.length === 0 || living.some((node) => !node.online)) return;
+    this.#ready = true;
+    this.#print(this.#pageLine());
+    this.#print(this.#readyLine());
+  }
+
+  /** On a terminal, the URL includes the token. The dashboard removes the token from the URL as soon as it has read it. */
+  #pageLine(): string {
+    const { tokenFile } = this.#layout;
+    const { tls } = this.#settings;
+    const page = `${tls && !tls.optional ? 'https' : 'http'}://${this.#living[0]?.place.http}/`;
+    if (!isatty(1)) return `page  ${page}  the admin token is in ${tokenFile}`;
+    return `page  ${page}#token=${readFileSync(tokenFile, 'utf8').trim()}  open the dashboard in a browser, and try killing a node`;
+  }
+
+  #readyLine(): string {
+    const places = this.#living.map(({ place }) => place);
+    const list = (which: 'resp' | 'http'): string => places.map((place) => place[which]).join(' ');
+    const { machineName } = this.#settings;
+    if (machineName !== undefined) return `ready  machine ${machineName}  http ${list('http')}`;
+    const first = places[0]?.resp ?? '';
+    const port = first.slice(first.lastIndexOf(':') + 1);
+    const { passwordFile, tls } = this.#settings;
+    const login = typeof passwordFile === 'string' ? ' --askpass' : '';
+    const secure = tls && !tls.optional ? ' --tls' : '';
+    return `ready  redis ${list('resp')}  http ${list('http')}  try: redis-cli -p ${port}${secure}${login} set greeting hello`;
+  }
+
+  #lost(node: ChildNode, reason: string): void {
+    if (this.#stopping) return;
+    const { id } = node.place;
+    const command = this.#command(node.place);
+    const living = this.#living;
+    if (node.removed && living.length > 0) {
+      const back = `stop the cluster, delete ${node.place.data}, start the cluster again, and run smalti add ${id}`;
+      this.#print(`${id} was removed from the group and has exited; to add it again: ${back}`);
+      this.#checkNodes();
+      return;
+    }
+    this.#complain(`${id} (pid ${node.pid ?? 'none'}) exited: ${reason}`);
+    if (living.length === 0) {
+      this.#complain('no node is left');
+      this.#end(ExitCode.failed);
+      return;
+    }
+    const members = this.#nodes.filter((each) => !each.removed);
+    const majority = Math.floor(members.length / 2) + 1;
+    const rest =
+      living.length >= majority
+        ? 'the other nodes keep running'
+        : `only ${living.length} of ${members.length} are left`;
+    this.#complain(`${rest}; to restart ${id} on its own: ${showCommand(command)}`);
+    if (!this.#ready && living.length < majority) {
+      this.#complain(`${majority} nodes are needed to start`);
+      this.#fail();
+      return;
+    }
+    this.#checkNodes();
+  }
+
+  /** Stops the remaining nodes, because too few are left to form the group. */
+  #fail(): void {
+    const end = this.#end;
+    this.#end = () => end(ExitCode.failed);
+    this.stop();
+  }
+
+  #printWaitingNodes(): void {
+    if (this.#ready || this.#stopping) return;
+    for (const node of this.#nodes) {
+      if (node.alive && !node.online) this.#print(`${node.place.id}  waiting  ${whyWaiting(node)}`);
+    }
+  }
+
+  #print(line: string): void {
+    this.#output.out(`${line}\n`);
+  }
+
+  #complain(line: string): void {
+    this.#output.error(`smalti: ${line}\n`);
+  }
+}
+
+function whyWaiting({ stage, waitsFor }: ChildNode): string {
+  return stage === null ? waitsFor : `${stage.what}: ${Math.floor((100 * stage.done) / stage.all)} %`;
+}

@@ -1,0 +1,51 @@
+import { showBytes } from './amounts.ts';
+import { Bar } from './bar.ts';
+import type { Stage } from './bar-line.ts';
+import type { LastLine } from './status-line.ts';
+
+/** Progress goes to the terminal's last line if there is one, and to standard error otherwise. */
+interface ProgressOutput {
+  error(text: string): void;
+  readonly lastLine?: LastLine | undefined;
+}
+
+/** Reports the amount that is done, by default in bytes, and the estimated total, which is 0 if it is unknown. `stage` replaces the label. */
+export type ProgressCallback = (done: number, all: number, stage?: string, unit?: Stage['unit']) => void;
+
+/** How often a progress line is written when there is no interactive terminal. */
+const LINE_MS = 2_000;
+
+/**
+ * Runs a long task and shows its progress: as a bar that disappears afterwards or, without an interactive terminal, as periodic lines.
+ * @param output null to show no progress.
+ */
+export async function withProgress<T>(
+  what: string,
+  output: ProgressOutput | null,
+  work: (onProgress: ProgressCallback) => Promise<T>,
+  now: () => number = () => performance.now(),
+): Promise<T> {
+  if (output === null) return await work(() => {});
+  const { lastLine } = output;
+  if (lastLine === undefined) return await work(progressLines(what, output.error, now));
+  const bar = new Bar(lastLine, now);
+  try {
+    return await work((done, all, stage = what, unit = 'bytes') =>
+      bar.show({ what: stage, unit, done, all }),
+    );
+  } finally {
+    bar.show(null);
+  }
+}
+
+/** Returns a reporter that periodically writes a progress line to `print`. */
+function progressLines(what: string, print: (text: string) => void, now: () => number): ProgressCallback {
+  let last = now();
+  return (done, all, stage = what, unit = 'bytes') => {
+    const at = now();
+    if (at - last < LINE_MS || (all > 0 && done >= all)) return;
+    last = at;
+    if (all > 0) print(`${stage}: ${Math.floor((100 * done) / all)} %\n`);
+    else print(done > 0 ? `${stage}: ${unit === 'bytes' ? showBytes(done) : done}\n` : `${stage}\n`);
+  };
+}

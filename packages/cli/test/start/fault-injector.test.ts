@@ -1,0 +1,83 @@
+import { beforeEach, expect, it } from 'vitest';
+import type { ParentMessage } from '../../src/local-cluster/ipc-messages.ts';
+import type { ChildNode } from '../../src/start/child-node.ts';
+import { Rehearsal } from '../../src/start/fault-injector.ts';
+
+/** A stand-in for a node's process, which records the actions taken on the node. */
+class FakeNode {
+  readonly place: { readonly id: string; readonly http: string };
+  readonly done: string[] = [];
+  readonly told: ParentMessage[] = [];
+  alive = true;
+  online = true;
+  paused = false;
+  cutOff = false;
+
+  constructor(id: string) {
+    this.place = { id, http: `${id}:80` };
+  }
+
+  kill(signal: string): void {
+    this.done.push(signal);
+    this.alive = false;
+  }
+
+  pause(isPaused: boolean): void {
+    this.paused = isPaused;
+  }
+
+  send(message: ParentMessage): void {
+    this.told.push(message);
+  }
+}
+
+let nodes: FakeNode[];
+let rehearsal: Rehearsal;
+
+const strike = (node: string, misfortune: 'kill' | 'pause' | 'cut-off' | 'heal') =>
+  rehearsal.fulfil({ type: 'strike', node, misfortune });
+const states = () => {
+  const told = nodes[2]?.told.findLast((message) => message.type === 'rehearsal');
+  return told?.type === 'rehearsal' ? told.view.nodes.map(({ state }) => state) : [];
+};
+const writers = () =>
+  nodes.flatMap(({ place, told }) => {
+    const last = told.findLast((message) => message.type === 'write');
+    return last?.type === 'write' && last.isWanted ? [place.id] : [];
+  });
+
+beforeEach(() => {
+  nodes = ['n1', 'n2', 'n3'].map((id) => new FakeNode(id));
+  rehearsal = new Rehearsal({
+    nodes: () => nodes as unknown as readonly ChildNode[],
+    startAgain: ({ place }) => {
+      nodes = nodes.map((node) => (node.place.id === place.id ? new FakeNode(place.id) : node));
+    },
+    print: () => {},
+  });
+});
+
+it('injects the requested faults, undoes them, and broadcasts the state of the nodes', () => {
+  strike('n1', 'kill');
+  strike('n2', 'pause');
+  expect(states()).toEqual(['ended', 'paused', 'runs']);
+  strike('n1', 'heal');
+  strike('n2', 'heal');
+  strike('n3', 'cut-off');
+  strike('n9', 'kill');
+  expect(states()).toEqual(['runs', 'runs', 'cut-off']);
+  expect(nodes[2]?.told).toContainEqual({ type: 'cut-off', isCutOff: true });
+  strike('n3', 'heal');
+  expect(nodes[2]?.told).toContainEqual({ type: 'cut-off', isCutOff: false });
+});
+
+it('keeps one node writing at a time, whichever node has a fault', () => {
+  rehearsal.fulfil({ type: 'write', isWanted: true });
+  expect(writers()).toEqual(['n1']);
+  strike('n1', 'pause');
+  expect(writers()).toEqual(['n2']);
+  strike('n1', 'heal');
+  expect(writers()).toEqual(['n1']);
+  rehearsal.fulfil({ type: 'write', isWanted: false });
+  expect(writers()).toEqual([]);
+});
