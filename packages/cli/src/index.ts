@@ -1,2 +1,2 @@
-export { type CommandWords, commandWords } from './program/command-words.ts';
+export { type CommandWords, commandWords } from './program/build-program.ts';
 export { runCommand } from './run-command.ts';

@@ -6,15 +6,13 @@ import { runBench } from './bench/run-bench.ts';
 import { forNodeUser } from './data-directory/directory-owner.ts';
 import { runDoctor } from './doctor/run-doctor.ts';
 import { runNodeProcess } from './node/run-node.ts';
-import { type Output, runProgram } from './program/program.ts';
-import { terminal } from './recover/ask-terminal.ts';
-import { runRecover } from './recover/run-recover.ts';
+import { runProgram } from './program/program.ts';
+import { runRecover, terminal } from './recover/run-recover.ts';
 import type { OfflineSettings } from './settings/config-module.ts';
 import { runStart } from './start/run-start.ts';
 import { ExitCode } from './terminal/output.ts';
 import { guardStartup } from './terminal/startup-signals.ts';
-import { lastLineHere } from './terminal/status-line.ts';
-import { lastingOutput } from './terminal/streams.ts';
+import { lastingOutput, standardStreams } from './terminal/streams.ts';
 
 /** How long pending output may take to flush before the process exits. */
 const FLUSH_MS = 500;
@@ -72,26 +70,4 @@ function interrupted(): AbortSignal {
   const end = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => end.abort());
   return end.signal;
-}
-
-function standardStreams(): Output {
-  const { stdout, stderr } = process;
-  const lastLine = lastLineHere((text) => stderr.write(text));
-  const write = (stream: NodeJS.WriteStream, text: string): void => {
-    if (lastLine === undefined) stream.write(text);
-    else lastLine.above(() => stream.write(text));
-  };
-  const output: Output = {
-    out: (text) => write(stdout, text),
-    error: (text) => write(stderr, text),
-    lastLine,
-  };
-  process.stderr.on('error', () => {});
-  process.stdout.on('error', ({ code }: NodeJS.ErrnoException) => {
-    // A reader such as `head` may exit early once it has what it needs. That is not an error.
-    if (code === 'EPIPE' || process.exitCode === ExitCode.failed) return;
-    process.exitCode = ExitCode.failed;
-    output.error(`smalti: STORAGE_ACCESS the result cannot be written to standard output (${code})\n`);
-  });
-  return output;
 }

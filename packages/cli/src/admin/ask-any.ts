@@ -1,6 +1,6 @@
+import type { AdminRequest } from '../requests/ask-node.ts';
 import { askNode, type Failure, type NodeAnswer } from '../requests/ask-node.ts';
 import type { ClientSettings } from '../settings/admin-settings.ts';
-import type { AdminRequest } from './group-requests.ts';
 
 /** The failures after which another node may succeed. */
 const ELSEWHERE: ReadonlySet<string> = new Set([

@@ -4,8 +4,8 @@ import {
   type BackupReport,
   backupReport,
 } from '@smalti/node/internal';
-import { showTime } from '../terminal/amounts.ts';
-import { type Body, printable } from '../terminal/format.ts';
+import type { Body } from '../requests/ask-node.ts';
+import { printable, showTime } from '../terminal/format.ts';
 
 /** Describes the backups in one line, followed by a line for each warning. Returns an empty string if no node is known to have an archive. */
 export function backupNews(statuses: readonly Body[]): string {

@@ -1,20 +1,5 @@
+import type { AdminRequest } from '../requests/ask-node.ts';
 import type { ClientSettings, GroupCommand } from '../settings/admin-settings.ts';
-
-/** A request to the HTTP interface of a node. */
-export interface AdminRequest {
-  readonly method: 'GET' | 'POST' | 'DELETE';
-  readonly path: string;
-  readonly body: string | null;
-  /** True for a read-only request that still needs the admin token. */
-  readonly isForOperator?: boolean;
-  /**
-   * The command to suggest if a change request gets no response, so that the operator can check whether the change was applied. Default:
-   * `members`.
-   */
-  readonly checkWith?: string;
-  /** True if sending the request twice has twice the effect. */
-  readonly isAdditive?: boolean;
-}
 
 /** Returns the HTTP request for a command. */
 export function requestOf(command: GroupCommand, { force, timeoutMs }: ClientSettings): AdminRequest {

@@ -1,8 +1,7 @@
 import { BACKUPS_FAIL } from '@smalti/node/internal';
 import type { NodeAnswer } from '../requests/ask-node.ts';
-import { showBytes } from '../terminal/amounts.ts';
-import { type Body, cell, listOf, NONE, timeCell } from '../terminal/format.ts';
-import { table } from '../terminal/table.ts';
+import { type Body, listOf } from '../requests/ask-node.ts';
+import { cell, NONE, showBytes, table, timeCell } from '../terminal/format.ts';
 import { backupNews } from './backup-status.ts';
 import { isReachable, memberNews } from './member-warnings.ts';
 

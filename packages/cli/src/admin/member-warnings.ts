@@ -1,4 +1,5 @@
-import { type Body, cell, listOf } from '../terminal/format.ts';
+import { type Body, listOf } from '../requests/ask-node.ts';
+import { cell } from '../terminal/format.ts';
 
 /** Returns whether the reporting node considers the member reachable; null if the response has no such information. */
 export function isReachable(member: Body, { id }: Body): boolean | null {

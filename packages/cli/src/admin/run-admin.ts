@@ -1,9 +1,9 @@
-import type { Output } from '../program/program.ts';
-import { askNode, type NodeAnswer } from '../requests/ask-node.ts';
+import { askNode, listOf, type NodeAnswer } from '../requests/ask-node.ts';
 import { failureLine, printFailure } from '../requests/print-failure.ts';
 import type { ClientSettings, GroupCommand } from '../settings/admin-settings.ts';
 import { isWorkCommand } from '../settings/work-command.ts';
-import { jsonText, listOf } from '../terminal/format.ts';
+import { jsonText } from '../terminal/format.ts';
+import type { Output } from '../terminal/output.ts';
 import { ExitCode } from '../terminal/output.ts';
 import { askAny } from './ask-any.ts';
 import { requestOf } from './group-requests.ts';

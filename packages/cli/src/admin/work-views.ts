@@ -14,9 +14,7 @@ import type {
   StoredScheduleListing,
 } from '@smalti/node/view';
 import type { ChangeCommand, ListCommand } from '../settings/work-command.ts';
-import { showBytes, showTime } from '../terminal/amounts.ts';
-import { NONE, printable, printableLines, timeCell } from '../terminal/format.ts';
-import { table } from '../terminal/table.ts';
+import { NONE, printable, printableLines, showBytes, showTime, table, timeCell } from '../terminal/format.ts';
 
 /** The number of characters of a job's data or error that fit into a table cell. */
 const MAX_CELL_LENGTH = 60;

@@ -1,9 +1,8 @@
 import type { ArchivedCheckpoint, ArchivedHistory } from '@smalti/backup';
 import { KEYSPACE_SIGNATURE } from '@smalti/node/internal';
-import type { Output } from '../program/program.ts';
-import { showBytes } from '../terminal/amounts.ts';
+import { showBytes, table } from '../terminal/format.ts';
+import type { Output } from '../terminal/output.ts';
 import { withProgress } from '../terminal/progress.ts';
-import { table } from '../terminal/table.ts';
 import { type ArchiveSource, showPoint, signal, timeOf } from './archive-source.ts';
 import { type Drop, dropsIn, type Flush, flushesIn } from './losses.ts';
 

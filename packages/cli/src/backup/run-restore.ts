@@ -25,10 +25,11 @@ import {
 import { nodeHasher } from '@smalti/platform-node';
 import { appendArchived, type Founding, foundFrom, goOnFrom } from '@smalti/raft';
 import { BackupFile, type Stdin } from '../backup-file/backup-file.ts';
-import { called, NewNode } from '../data-directory/new-node.ts';
+import { NewNode } from '../data-directory/new-node.ts';
 import { type MadeNode, startCommands } from '../data-directory/start-instructions.ts';
-import type { Output } from '../program/program.ts';
+import { called } from '../data-directory/store-call.ts';
 import type { RestoreSettings } from '../settings/backup-settings.ts';
+import type { Output } from '../terminal/output.ts';
 import { ExitCode } from '../terminal/output.ts';
 import { withProgress } from '../terminal/progress.ts';
 import { ArchiveSource, signal } from './archive-source.ts';

@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
-import { command, type LoadConnection } from './load-connection.ts';
+import { command } from '../requests/redis-socket.ts';
+import type { LoadConnection } from './load-connection.ts';
 
 /** The TTL of the keys, so that they disappear even if they cannot be deleted. */
 const KEPT_SECONDS = 3_600;

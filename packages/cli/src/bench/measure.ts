@@ -1,7 +1,8 @@
 import { setTimeout as pause } from 'node:timers/promises';
+import type { Entrance } from '../requests/redis-socket.ts';
 import { type OwnKeys, randomText } from './bench-keys.ts';
 import { Latencies } from './latencies.ts';
-import { type Entrance, LoadConnection } from './load-connection.ts';
+import { LoadConnection } from './load-connection.ts';
 
 /** The kind of workload. */
 export type Work = 'writes' | 'strong reads' | 'half of each';

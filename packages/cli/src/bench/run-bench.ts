@@ -1,16 +1,18 @@
-import type { Output } from '../program/program.ts';
 import type { Failure } from '../requests/ask-node.ts';
 import { findNodes } from '../requests/find-nodes.ts';
 import { printFailure } from '../requests/print-failure.ts';
+import { type Entrance, redisFailure } from '../requests/redis-socket.ts';
 import type { BenchSettings } from '../settings/bench-settings.ts';
-import { showBytes } from '../terminal/amounts.ts';
+import { showBytes, table } from '../terminal/format.ts';
+import type { Output } from '../terminal/output.ts';
 import { ExitCode } from '../terminal/output.ts';
 import { OwnKeys, randomText } from './bench-keys.ts';
-import { type Entrance, LoadConnection } from './load-connection.ts';
+import { LoadConnection } from './load-connection.ts';
 import { type Measured, measure, type Trial, type Work } from './measure.ts';
-import { showMeasured } from './show-measured.ts';
 
 const WORKS: readonly Work[] = ['writes', 'strong reads', 'half of each'];
+
+const HEAD = ['WORK', 'CLIENTS', 'BYTES', 'PIPELINE', 'PER SECOND', 'P50 MS', 'P99 MS', 'NOT DONE'];
 
 /**
  * Benchmarks a running group with temporary keys, which it removes afterwards. Returns the exit code.
@@ -109,13 +111,31 @@ async function openAny(addresses: readonly string[], entrance: Entrance): Promis
   throw last;
 }
 
-/** Parses a Redis error reply, or an error in the same format. */
-export function redisFailure({ message }: Error): Failure {
-  const [, code = 'NO_ANSWER', text = message] = /^([A-Z_]+) (.*)$/s.exec(message) ?? [];
-  return { code, message: text, outcome: null, reason: null };
-}
-
 function withAdvice(failure: Failure): Failure {
   if (failure.code !== 'UNREACHABLE') return failure;
   return { ...failure, message: `${failure.message}. To run a group on this machine: smalti start` };
+}
+
+/** Formats the results as a table. */
+function showMeasured(measured: readonly Measured[]): string {
+  const rows = measured.map(({ work, connections, size, pipeline, perSecond, p50, p99, errors }) => [
+    work,
+    String(connections),
+    String(size),
+    String(pipeline),
+    Math.round(perSecond).toLocaleString('en'),
+    showMs(p50),
+    showMs(p99),
+    showErrors(errors),
+  ]);
+  return table(HEAD, rows);
+}
+
+function showMs(ms: number | null): string {
+  return ms === null ? '-' : ms.toFixed(ms < 10 ? 2 : 0);
+}
+
+function showErrors(errors: Measured['errors']): string {
+  const all = Object.entries(errors).map(([code, count]) => `${count} ${code}`);
+  return all.length === 0 ? '0' : all.join(', ');
 }

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { command, connected, type Entrance } from '../bench/load-connection.ts';
+import { command, connected, type Entrance } from '../requests/redis-socket.ts';
 
 /** A RESP2 reply. Strings are latin1, with one character for each byte. */
 export type Reply = string | number | null | readonly Reply[];

@@ -1,9 +1,9 @@
 import { UsageError } from '@smalti/node/internal';
-import { redisFailure } from '../bench/run-bench.ts';
-import type { Output } from '../program/program.ts';
 import { findNodes } from '../requests/find-nodes.ts';
 import { printFailure } from '../requests/print-failure.ts';
+import { redisFailure } from '../requests/redis-socket.ts';
 import type { CopySettings } from '../settings/copy-settings.ts';
+import type { Output } from '../terminal/output.ts';
 import { ExitCode } from '../terminal/output.ts';
 import { withProgress } from '../terminal/progress.ts';
 import { copyDatabases, type Side, serverInfo } from './copy-databases.ts';

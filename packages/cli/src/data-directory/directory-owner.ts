@@ -1,7 +1,7 @@
 import { lchown, readdir, realpath, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { isUnfinished } from '@smalti/node/internal';
-import type { Output } from '../program/program.ts';
+import type { Output } from '../terminal/output.ts';
 
 /** The permission bits of the group and of other users. */
 const SHARED_MODE_BITS = 0o077;

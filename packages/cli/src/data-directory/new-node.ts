@@ -5,7 +5,6 @@ import {
   type LogStore,
   SmaltiError,
   type SnapshotStore,
-  type StoreCallback,
   silentLogger,
   toHex,
   toNetworkId,
@@ -23,6 +22,7 @@ import {
 import { nodePlatform } from '@smalti/platform-node';
 import type { Founder } from '@smalti/raft';
 import type { OfflineSettings } from '../settings/config-module.ts';
+import { called } from './store-call.ts';
 
 /** The identity and location of a new node. */
 export interface NewNodeSettings extends OfflineSettings {
@@ -103,11 +103,4 @@ export class NewNode {
     await called((done) => this.#log.close(done));
     await this.#stores.release();
   }
-}
-
-/** Wraps a callback-style store call in a promise. */
-export function called<T = void>(submit: (done: StoreCallback<T>) => void): Promise<T> {
-  return new Promise((resolve, reject) => {
-    submit((error, value) => (error === null ? resolve(value) : reject(error)));
-  });
 }

@@ -21,7 +21,7 @@ import {
 import { nodePlatform } from '@smalti/platform-node';
 import type { GroupStores } from '@smalti/raft';
 import type { OfflineSettings } from '../settings/config-module.ts';
-import { called } from './new-node.ts';
+import { called } from './store-call.ts';
 
 /** The data directory of a stopped node, opened read-only. Except in a dry run, it is locked against other processes. */
 export class SurvivingNode implements GroupStores {

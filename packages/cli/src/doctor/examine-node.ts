@@ -1,7 +1,9 @@
 import { existsSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { lstat, readdir } from 'node:fs/promises';
+import { join, relative, resolve, sep } from 'node:path';
 import type { LogStore } from '@smalti/core';
 import {
+  CHECKPOINTS,
   DirectoryStores,
   divergedFiles,
   divergenceAlarm,
@@ -16,12 +18,22 @@ import {
   successorOf,
 } from '@smalti/node/internal';
 import { findHolder } from '@smalti/platform-node';
-import { called } from '../data-directory/new-node.ts';
+import { called } from '../data-directory/store-call.ts';
+import { LOG_FILES } from '../local-cluster/fresh.ts';
 import type { ProgressCallback } from '../terminal/progress.ts';
 import { damage, damageOf, type Finding, note } from './finding.ts';
 import { type CheckpointReport, type ReadCheckpoints, readCheckpoints } from './read-checkpoints.ts';
 import { type GroupReport, readGroup, readLog, readOwner } from './read-log.ts';
-import { type Space, spaceOf } from './space.ts';
+
+const BLOCK_BYTES = 512;
+
+/** The disk space that a node's files take, in bytes. */
+export interface Space {
+  readonly log: number;
+  readonly checkpoints: number;
+  /** The space of files that do not belong to the node. */
+  readonly other: number;
+}
 
 /** The contents of a node's directory. */
 export interface NodeReport {
@@ -138,4 +150,24 @@ function givenUp(directory: string, { cluster, data }: Successor): Finding {
 function withRecordedMachine(report: GroupReport, directory: string): GroupReport {
   const signature = report.machine.signature ?? recordedMachine(directory);
   return signature === KEYSPACE_SIGNATURE ? report : { ...report, machine: { ...report.machine, signature } };
+}
+
+/**
+ * Measures a node's directory. Files that are removed meanwhile are not counted.
+ * @throws the system's error if the directory cannot be read.
+ */
+async function spaceOf(directory: string): Promise<Space> {
+  const space = { log: 0, checkpoints: 0, other: 0 };
+  for (const each of await readdir(directory, { withFileTypes: true, recursive: true })) {
+    if (!each.isFile()) continue;
+    const kind = kindOf(relative(directory, each.parentPath), each.name);
+    const found = await lstat(join(each.parentPath, each.name)).catch(() => null);
+    if (found !== null) space[kind] += found.blocks * BLOCK_BYTES;
+  }
+  return space;
+}
+
+function kindOf(folder: string, name: string): keyof Space {
+  if (folder.split(sep)[0] === CHECKPOINTS) return 'checkpoints';
+  return folder === '' && LOG_FILES.test(name) ? 'log' : 'other';
 }

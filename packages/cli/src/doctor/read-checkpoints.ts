@@ -15,7 +15,7 @@ import {
 import { CHECKPOINTS, type DirectoryStores, readStoreRecord } from '@smalti/node/internal';
 import { nodePlatform, openDisk } from '@smalti/platform-node';
 import { type ChunksOwner, findChunksOwner } from '@smalti/storage-chunks';
-import { called } from '../data-directory/new-node.ts';
+import { called } from '../data-directory/store-call.ts';
 import { damage, damageOf, type Finding } from './finding.ts';
 import { findingsLogger, meaningOfCheckpoints } from './findings-logger.ts';
 

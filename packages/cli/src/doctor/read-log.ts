@@ -19,7 +19,7 @@ import { type DirectoryStores, readStoreRecord } from '@smalti/node/internal';
 import { nodeHasher, nodePlatform, openDisk } from '@smalti/platform-node';
 import { findRemains, type Remains, wentBack } from '@smalti/raft';
 import { findWalOwner } from '@smalti/storage-wal';
-import { called } from '../data-directory/new-node.ts';
+import { called } from '../data-directory/store-call.ts';
 import { damage, damageOf, type Finding, note } from './finding.ts';
 import { findingsLogger, meaningOfLog } from './findings-logger.ts';
 import { isOf, type ReadCheckpoints, rootIn } from './read-checkpoints.ts';

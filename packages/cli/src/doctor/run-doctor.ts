@@ -1,5 +1,5 @@
-import type { Output } from '../program/program.ts';
 import type { DoctorSettings } from '../settings/doctor-settings.ts';
+import type { Output } from '../terminal/output.ts';
 import { ExitCode } from '../terminal/output.ts';
 import { withProgress } from '../terminal/progress.ts';
 import { examine } from './examine.ts';

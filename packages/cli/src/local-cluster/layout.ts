@@ -1,6 +1,11 @@
+import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 
 const HOST = '127.0.0.1';
+
+/** The default data directory and base port of `smalti start`. */
+export const START_DATA = '.smalti';
+export const START_PORT = 7_000;
 
 /** The addresses and paths of one node of `smalti start`. */
 export interface NodePlace {
@@ -62,4 +67,10 @@ export function nodeId(i: number): string {
 /** The name of a node's log file. */
 export function logName(id: string): string {
   return `${id}.log`;
+}
+
+/** Returns true if the file exists and is not empty. A process that is killed while creating a file leaves it empty. */
+export async function isWritten(path: string): Promise<boolean> {
+  const found = await stat(path).catch(() => null);
+  return found !== null && found.size > 0;
 }

@@ -1,9 +1,10 @@
+import { readFileSync } from 'node:fs';
 import { open, readFile, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { SmaltiError } from '@smalti/core';
 import { contentOf, VERSION } from '@smalti/node/internal';
 import { retryFileCall } from '@smalti/platform-node';
-import { FileName } from './layout.ts';
+import { FileName, layoutOf, type NodePlace, START_DATA, START_PORT } from './layout.ts';
 
 /** Marks a directory as created by `start`, and records what it contains. */
 export interface Marker {
@@ -101,4 +102,18 @@ function unreadable(directory: string, cause: unknown): SmaltiError {
   const { code } = cause as NodeJS.ErrnoException;
   const what = code === 'ENOTDIR' ? 'is not a directory; choose another path' : `cannot be read (${code})`;
   return new SmaltiError('STORAGE_ACCESS', `--data ${directory}: ${what}`, { cause, details: { directory } });
+}
+
+/** Returns the nodes that `smalti start` has created in this folder, if any. */
+export function startedNodes(data = START_DATA): readonly Pick<NodePlace, 'id' | 'http'>[] {
+  try {
+    const made = JSON.parse(readFileSync(`${data}/${FileName.marker}`, 'utf8')) as Record<string, unknown>;
+    const { nodes, basePort = START_PORT } = made;
+    const areNumbers = Number.isInteger(nodes) && Number.isInteger(basePort);
+    return areNumbers ? layoutOf(data, Number(nodes), Number(basePort)).nodes : [];
+  } catch {
+    // Ignore an invalid marker file (the file in which `smalti start` records its nodes). `smalti start` reports the problem, and other
+    // commands can still contact other nodes.
+    return [];
+  }
 }

@@ -14,9 +14,8 @@ import {
 import { adaptLogger } from '@smalti/platform-node';
 import { pino } from 'pino';
 import { sendToParent } from '../local-cluster/ipc-messages.ts';
-import { errorLine, exitCodeOf } from '../program/program.ts';
 import { type LogOutput, standardOutput } from '../terminal/log-output.ts';
-import { ExitCode } from '../terminal/output.ts';
+import { ExitCode, errorLine, exitCodeOf } from '../terminal/output.ts';
 import { lastLineHere } from '../terminal/status-line.ts';
 import { IpcRehearsal } from './demo-mode.ts';
 import { NodeSignals } from './node-signals.ts';

@@ -1,5 +1,6 @@
 import { realpath } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
+import { createInterface } from 'node:readline/promises';
 import {
   auditMade,
   beginRestore,
@@ -15,8 +16,8 @@ import { findRemains, foundFromRemains, type Remains } from '@smalti/raft';
 import { NewNode } from '../data-directory/new-node.ts';
 import { startCommands } from '../data-directory/start-instructions.ts';
 import { SurvivingNode } from '../data-directory/surviving-node.ts';
-import type { Output } from '../program/program.ts';
 import type { NewPlace, RecoverSettings } from '../settings/backup-settings.ts';
+import type { Output } from '../terminal/output.ts';
 import { ExitCode } from '../terminal/output.ts';
 import { type Findings, findingsOf, showFindings } from './findings.ts';
 import { callMembers, refuseRunning } from './running-members.ts';
@@ -154,4 +155,20 @@ function nextSteps(
     startCommands({ ...made, id, network, keyFile, config, machine, usual }) +
     `${directory}: its data is unchanged, but nodes now refuse to start there\n${warning}`
   );
+}
+
+/** Returns a function that prompts the user on this process's terminal; null if there is no terminal. */
+export function terminal(): Ask {
+  const { stdin: input, stdout: output } = process;
+  if (!(input.isTTY && output.isTTY)) return null;
+  return async (question) => {
+    const lines = createInterface({ input, output });
+    // The end of the input counts as an empty answer.
+    const ended = new Promise<string>((resolve) => lines.once('close', () => resolve('')));
+    try {
+      return await Promise.race([lines.question(question), ended]);
+    } finally {
+      lines.close();
+    }
+  };
 }

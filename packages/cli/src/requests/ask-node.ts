@@ -4,11 +4,33 @@ import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { onAbort } from '@smalti/core';
 import type { ClientTls } from '@smalti/node/internal';
-import type { AdminRequest } from '../admin/group-requests.ts';
+
+/** A request to the HTTP interface of a node. */
+export interface AdminRequest {
+  readonly method: 'GET' | 'POST' | 'DELETE';
+  readonly path: string;
+  readonly body: string | null;
+  /** True for a read-only request that still needs the admin token. */
+  readonly isForOperator?: boolean;
+  /**
+   * The command to suggest if a change request gets no response, so that the operator can check whether the change was applied. Default:
+   * `members`.
+   */
+  readonly checkWith?: string;
+  /** True if sending the request twice has twice the effect. */
+  readonly isAdditive?: boolean;
+}
+
+/** The JSON body of a node's response. */
+export type Body = Readonly<Record<string, unknown>>;
+
+export function listOf(value: unknown): Body[] {
+  return Array.isArray(value) ? (value as Body[]) : [];
+}
 
 /** The outcome of a request, as the node reported it or as the client inferred it. */
 export type NodeAnswer =
-  | { readonly ok: true; readonly body: Readonly<Record<string, unknown>> }
+  | { readonly ok: true; readonly body: Body }
   | { readonly ok: false; readonly failure: Failure };
 
 type Refused = Extract<NodeAnswer, { readonly ok: false }>;

@@ -1,5 +1,5 @@
-import type { Output } from '../program/program.ts';
 import { jsonText, printable } from '../terminal/format.ts';
+import type { Output } from '../terminal/output.ts';
 import { ExitCode } from '../terminal/output.ts';
 import type { Failure } from './ask-node.ts';
 

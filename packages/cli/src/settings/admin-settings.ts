@@ -13,7 +13,8 @@ import {
   typedToken,
   UsageError,
 } from '@smalti/node/internal';
-import { START_DATA, startedNodes } from './started-nodes.ts';
+import { START_DATA } from '../local-cluster/layout.ts';
+import { startedNodes } from '../local-cluster/marker.ts';
 import { isWorkName, type WorkCommand, workCommandOf } from './work-command.ts';
 
 /** An operator's command and its arguments. */

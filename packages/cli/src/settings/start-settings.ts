@@ -8,7 +8,7 @@ import {
   take,
   tlsFiles,
 } from '@smalti/node/internal';
-import { START_DATA, START_PORT } from './started-nodes.ts';
+import { START_DATA, START_PORT } from '../local-cluster/layout.ts';
 
 /** More nodes on one host would demonstrate nothing new. */
 const MAX_NODES = 25;

@@ -1,9 +1,11 @@
 import { randomBytes } from 'node:crypto';
 import { open } from 'node:fs/promises';
+import { createServer } from 'node:net';
 import { SmaltiError, silentLogger } from '@smalti/core';
 import {
   checkDirectory,
   contentOf,
+  listenOn,
   lockDirectory,
   makeDirectory,
   RestoreMarker,
@@ -11,12 +13,16 @@ import {
   UsageError,
 } from '@smalti/node/internal';
 import { removeMade } from '../local-cluster/fresh.ts';
-import { type Layout, layoutOf, type NodePlace } from '../local-cluster/layout.ts';
+import { isWritten, type Layout, layoutOf, type NodePlace } from '../local-cluster/layout.ts';
 import { type Marker, readMarker, writeMarker } from '../local-cluster/marker.ts';
-import { isWritten } from './is-written.ts';
-import { checkPorts } from './ports.ts';
 
 const DEFAULT_NODES = 3;
+
+const PORT_USES = [
+  ['resp', 'the Redis protocol'],
+  ['http', 'HTTP'],
+  ['listen', 'peer connections'],
+] as const;
 
 /** A directory that is ready for its nodes. */
 export interface Prepared {
@@ -110,4 +116,32 @@ async function makeKey(path: string): Promise<void> {
   } finally {
     await file.close();
   }
+}
+
+/**
+ * Checks that all ports are free.
+ * @throws SmaltiError `ADDRESS_IN_USE` or `BAD_OPTION`, naming the port and the flag.
+ */
+export async function checkPorts(layout: Layout, basePort: number, servesRedis = true): Promise<void> {
+  const uses = PORT_USES.filter(([use]) => servesRedis || use !== 'resp');
+  for (const node of layout.nodes) {
+    for (const [use, name] of uses) await checkPort(node[use], `${name} of ${node.id}`, basePort);
+  }
+}
+
+async function checkPort(address: string, use: string, basePort: number): Promise<void> {
+  const server = createServer();
+  try {
+    await listenOn(server, '', address);
+  } catch (error) {
+    if (!(error instanceof SmaltiError)) throw error;
+    const port = address.slice(address.lastIndexOf(':') + 1);
+    const problem = error.code === 'ADDRESS_IN_USE' ? 'is in use' : 'cannot be opened';
+    throw new SmaltiError(
+      error.code,
+      `--base-port ${basePort}: port ${port}, for ${use}, ${problem}; stop the process that uses it, or choose another base port`,
+      { cause: error, details: { port: Number(port), flag: '--base-port' } },
+    );
+  }
+  await new Promise<void>((resolve) => server.close(() => resolve()));
 }

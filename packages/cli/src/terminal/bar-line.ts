@@ -1,4 +1,4 @@
-import { showBytes, showTime } from './amounts.ts';
+import { showBytes, showTime } from './format.ts';
 
 /** The progress of a long-running task. */
 export interface Stage {

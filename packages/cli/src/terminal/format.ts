@@ -1,12 +1,5 @@
-/** The JSON body of a node's response. */
-export type Body = Readonly<Record<string, unknown>>;
-
 /** The placeholder for a missing or unknown value. */
 export const NONE = '-';
-
-export function listOf(value: unknown): Body[] {
-  return Array.isArray(value) ? (value as Body[]) : [];
-}
 
 /** Formats a table cell. Anything but printable ASCII is replaced, so that control characters never reach the terminal. */
 export function cell(value: unknown): string {
@@ -40,4 +33,42 @@ export function jsonText(value: unknown): string {
 export function timeCell(time: unknown): string {
   const date = new Date(Number(time));
   return Number.isNaN(date.getTime()) ? NONE : `${date.toISOString().slice(0, 19)}Z`;
+}
+
+const UNITS = ['KiB', 'MiB', 'GiB', 'TiB'] as const;
+
+/** Formats a size for display: `512 B`, `1.5 MiB`. */
+export function showBytes(bytes: number): string {
+  let [amount, unit] = [bytes, 'B'];
+  for (const larger of UNITS) {
+    if (amount < 1_000) break;
+    [amount, unit] = [amount / 1_024, larger];
+  }
+  const isExact = unit === 'B' || amount >= 100;
+  return `${isExact ? Math.round(amount) : amount.toFixed(1)} ${unit}`;
+}
+
+/** Formats a duration for display, in at most two units: `12 s`, `3 min`, `1 h 40 min`. */
+export function showTime(ms: number): string {
+  const seconds = Math.ceil(ms / 1_000);
+  if (seconds < 100) return `${seconds} s`;
+  const minutes = Math.round(seconds / 60);
+  return minutes < 100 ? `${minutes} min` : `${Math.floor(minutes / 60)} h ${minutes % 60} min`;
+}
+
+/** Formats a table with aligned columns, separated by two spaces. */
+export function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
+  const lines = [head, ...rows];
+  const widths = head.map((_, column) =>
+    lines.reduce((width, line) => Math.max(width, (line[column] ?? '').length), 0),
+  );
+  return lines
+    .map((line) =>
+      widths
+        .map((width, column) => (line[column] ?? '').padEnd(width))
+        .join('  ')
+        .trimEnd(),
+    )
+    .map((line) => `${line}\n`)
+    .join('');
 }

@@ -1,3 +1,6 @@
+import { SmaltiError } from '@smalti/core';
+import type { LastLine } from './status-line.ts';
+
 /** The exit codes of the process. */
 export const ExitCode = Object.freeze({
   /** The command succeeded, or the process stopped on request. */
@@ -7,3 +10,28 @@ export const ExitCode = Object.freeze({
   /** A flag is invalid. */
   usage: 2,
 });
+
+/** The program's output streams. */
+export interface Output {
+  /** Writes whole lines to standard output. */
+  out(text: string): void;
+  /** Writes whole lines to standard error. */
+  error(text: string): void;
+  /** The status line of an interactive terminal; undefined if there is none. */
+  readonly lastLine?: LastLine | undefined;
+}
+
+/**
+ * Returns the exit code for a fatal error. Supervisors do not restart a process that exits with `ExitCode.usage`, so a temporary
+ * condition never gets that code.
+ */
+export function exitCodeOf(error: unknown): number {
+  const isUsage = error instanceof SmaltiError && error.code === 'BAD_OPTION' && !error.retryable;
+  return isUsage ? ExitCode.usage : ExitCode.failed;
+}
+
+/** Formats an error as one line: `smalti: CODE …`. */
+export function errorLine(error: unknown): string {
+  const message = (error instanceof Error ? error.message : String(error)).replace(/\s*\n\s*/g, ' ');
+  return `smalti: ${error instanceof SmaltiError ? error.code : 'INTERNAL'} ${message}\n`;
+}

@@ -1,6 +1,6 @@
-import { showBytes } from './amounts.ts';
 import { Bar } from './bar.ts';
 import type { Stage } from './bar-line.ts';
+import { showBytes } from './format.ts';
 import type { LastLine } from './status-line.ts';
 
 /** Progress goes to the terminal's last line if there is one, and to standard error otherwise. */

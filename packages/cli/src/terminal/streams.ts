@@ -1,7 +1,31 @@
 import { fstatSync } from 'node:fs';
-import type { Output } from '../program/program.ts';
 import { type LogOutput, standardOutput } from './log-output.ts';
+import type { Output } from './output.ts';
+import { ExitCode } from './output.ts';
 import { lastLineHere } from './status-line.ts';
+
+/** Returns standard output and standard error for a command that fails if its result cannot be written. */
+export function standardStreams(): Output {
+  const { stdout, stderr } = process;
+  const lastLine = lastLineHere((text) => stderr.write(text));
+  const write = (stream: NodeJS.WriteStream, text: string): void => {
+    if (lastLine === undefined) stream.write(text);
+    else lastLine.above(() => stream.write(text));
+  };
+  const output: Output = {
+    out: (text) => write(stdout, text),
+    error: (text) => write(stderr, text),
+    lastLine,
+  };
+  process.stderr.on('error', () => {});
+  process.stdout.on('error', ({ code }: NodeJS.ErrnoException) => {
+    // A reader such as `head` may exit early once it has what it needs. That is not an error.
+    if (code === 'EPIPE' || process.exitCode === ExitCode.failed) return;
+    process.exitCode = ExitCode.failed;
+    output.error(`smalti: STORAGE_ACCESS the result cannot be written to standard output (${code})\n`);
+  });
+  return output;
+}
 
 /** Returns standard output and standard error for a process that must keep running even if its output cannot be written. */
 export function lastingOutput(): Output {

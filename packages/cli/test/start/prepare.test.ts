@@ -24,11 +24,9 @@ import {
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { removeMade } from '../../src/local-cluster/fresh.ts';
 import { layoutOf } from '../../src/local-cluster/layout.ts';
-import { readMarker, writeMarker } from '../../src/local-cluster/marker.ts';
-import { startedNodes } from '../../src/settings/started-nodes.ts';
+import { readMarker, startedNodes, writeMarker } from '../../src/local-cluster/marker.ts';
 import { nodeCommand } from '../../src/start/node-command.ts';
-import { checkPorts } from '../../src/start/ports.ts';
-import { type Prepared, prepare as prepareOnly } from '../../src/start/prepare.ts';
+import { checkPorts, type Prepared, prepare as prepareOnly } from '../../src/start/prepare.ts';
 
 let dir: string;
 let data: string;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { showBytes, showTime } from '../../src/terminal/amounts.ts';
 import { barLine } from '../../src/terminal/bar-line.ts';
+import { showBytes, showTime } from '../../src/terminal/format.ts';
 import { withProgress } from '../../src/terminal/progress.ts';
 import { isWatched, LastLine } from '../../src/terminal/status-line.ts';
 

@@ -1,0 +1,158 @@
+import {
+  checked,
+  defaultTextOf,
+  type Flags,
+  oddWordIn,
+  oneOf,
+  SETTING_ROWS,
+  SETTINGS,
+  type Setting,
+  type SettingKey,
+  VERSION,
+  withoutSecrets,
+} from '@smalti/node/internal';
+import { Command } from 'commander';
+import type { ClientCommand } from '../settings/admin-settings.ts';
+import { dashed } from '../settings/config-module.ts';
+import type { CopySettings } from '../settings/copy-settings.ts';
+import { START_SETTINGS } from '../settings/start-settings.ts';
+import type { Output } from '../terminal/output.ts';
+import { addBenchCommand, addClientCommands, addCopyCommands, repeatable } from './admin-commands.ts';
+import { addBackupCommands, type BackupCommand, CONFIG_FLAG } from './backup-commands.ts';
+import { bashScript } from './completion/bash.ts';
+import { SHELLS, shapeOf } from './completion/command-shape.ts';
+import { fishScript } from './completion/fish.ts';
+import { zshScript } from './completion/zsh.ts';
+import { addTicketCommand, ticketOf } from './ticket-command.ts';
+
+const SCRIPTS = { bash: bashScript, zsh: zshScript, fish: fishScript } as const;
+
+type Run = (flags: Flags) => Promise<void>;
+
+interface Runs {
+  readonly node: Run;
+  readonly start: Run;
+  readonly bench: Run;
+  copy(direction: CopySettings['direction'], url: string, flags: Flags): Promise<void>;
+  doctor(path: string, flags: Flags): Promise<void>;
+  client(name: ClientCommand['name'], words: readonly string[], flags: Flags): Promise<void>;
+  backup(name: BackupCommand, file: string, flags: Flags): Promise<void>;
+}
+
+/** Builds the program with all its commands and flags. */
+export function build(args: readonly string[], output: Output, run: Runs): Command {
+  const program: Command = new Command('smalti')
+    .description('A replicated key-value server that speaks the Redis protocol and HTTP.')
+    .version(VERSION)
+    .showSuggestionAfterError(true)
+    .configureOutput({
+      writeOut: (text) => output.out(text),
+      writeErr: (text) => output.error(text),
+      outputError: (text, write) => {
+        const line = args
+          .reduce((shown, arg) => shown.split(arg).join(withoutSecrets(arg)), text)
+          .trim()
+          .replace(/^error: /, '')
+          .replace(/\.$/, '')
+          .replace(/\s*\n\s*/g, ' ');
+        // "Unknown option" does not help a user whose flag looks right, so point out any hard-to-see characters.
+        const odd = oddWordIn(args);
+        const hint = odd === null ? '' : `; in ${JSON.stringify(odd.word)}: ${odd.why}`;
+        const command = program.commands.some((each) => each.name() === args[0]) ? `${args[0]} ` : '';
+        write(`smalti: BAD_OPTION ${line.replaceAll('\r', '')}${hint}; see smalti ${command}--help\n`);
+      },
+    })
+    .exitOverride();
+
+  // Commander only collects the values. They are checked later, together with the environment and the config file.
+  const node = program
+    .command('node')
+    .description(
+      'Run one node of a group in this process. Each flag can also be set by a variable: --key-file by SMALTI_KEY_FILE.',
+    );
+  addSettings(
+    node,
+    SETTING_ROWS.map(([key]) => key),
+  ).action((options: Flags) => run.node(byFlag(options)));
+
+  const start = program
+    .command('start')
+    .description('Run a local cluster, with one process per node, until Ctrl-C.')
+    .option('--nodes <count>', 'number of nodes (default: as many as the directory has, or 3)')
+    .option('--base-port <port>', 'Redis protocol on port+i, HTTP on port+1000+i (default: 7000)')
+    .option('--data <dir>', 'the directory for all data and logs (default: .smalti)')
+    .option('--fresh', 'start over: delete only what an earlier start created in the directory');
+  addSettings(start, START_SETTINGS).action((options: Flags) => run.start(byFlag(options)));
+  addClientCommands(program, (name, words, options) => run.client(name, words, byFlag(options)));
+  addBenchCommand(program, (options) => run.bench(byFlag(options)));
+  addBackupCommands(program, (name, file, options) => run.backup(name, file, byFlag(options)));
+  addCopyCommands(program, (direction, url, options) => run.copy(direction, url, byFlag(options)));
+  addTicketCommand(program, async (options) => output.out(`${await ticketOf(byFlag(options))}\n`));
+  program
+    .command('doctor <path>')
+    .description(
+      'Inspect a data directory or a backup, and check its integrity. Read-only, and safe while a node is running.',
+    )
+    .option('--json', 'print JSON')
+    .option(...CONFIG_FLAG)
+    .action((path: string, options: Flags) => run.doctor(path, byFlag(options)));
+  program
+    .command('completion <shell>')
+    .description('Print a completion script for bash, zsh or fish: source <(smalti completion bash)')
+    .action((shell: string) => output.out(completionOf(program, shell)));
+  return program;
+}
+
+/** Adds the flags of these settings to a command. */
+function addSettings(command: Command, keys: readonly SettingKey[]): Command {
+  for (const key of keys) {
+    const setting: Setting = SETTINGS[key];
+    if (setting.flag === undefined) continue;
+    const { placeholder, combine } = setting.type;
+    const byDefault = defaultTextOf(setting);
+    const flag = placeholder === undefined ? `--${setting.flag}` : `--${setting.flag} <${placeholder}>`;
+    const sentence = setting.help.replace(/^./, (letter) => letter.toLowerCase()).replace(/\.$/, '');
+    const help = byDefault === undefined ? sentence : `${sentence} (default: ${byDefault})`;
+    if (combine === undefined) command.option(flag, help);
+    else command.option(flag, help, repeatable(combine));
+  }
+  return command;
+}
+
+/** Converts Commander's option names to flag names: `keyFile` is spelled `key-file` on the command line and in the config file. */
+function byFlag(options: Readonly<Record<string, unknown>>): Record<string, unknown> {
+  return Object.fromEntries(Object.entries(options).map(([name, value]) => [dashed(name), value]));
+}
+
+/**
+ * Returns the completion script for a shell.
+ * @throws UsageError if the shell is not supported.
+ */
+function completionOf(program: Command, shell: string): string {
+  return SCRIPTS[checked('SHELL', shell, oneOf(SHELLS))](shapeOf(program));
+}
+
+/** A command of `smalti`, as its help describes it. */
+export interface CommandWords {
+  readonly name: string;
+  /** The usage after `smalti`, such as `add [options] <node> [address]`. */
+  readonly usage: string;
+  readonly summary: string;
+  readonly flags: readonly { readonly flag: string; readonly text: string }[];
+}
+
+/** Returns the descriptions of all commands, taken from the real program. */
+export function commandWords(): readonly CommandWords[] {
+  const none = async (): Promise<void> => {};
+  const program = build(
+    [],
+    { out: () => {}, error: () => {} },
+    { node: none, start: none, client: none, bench: none, copy: none, doctor: none, backup: none },
+  );
+  return program.commands.map((command) => ({
+    name: command.name(),
+    usage: `${command.name()} ${command.usage()}`,
+    summary: command.description(),
+    flags: command.options.map(({ flags: flag, description: text }) => ({ flag, text })),
+  }));
+}
