@@ -1,12 +1,12 @@
 /** Used by the tests that run commands against the servers of `@smalti/server`. These exports are not a public API. */
 
-export { runClient } from './admin/run-admin.ts';
+export { runAdmin } from './admin/run-admin.ts';
 export { runBackup, runVerify } from './backup/run-backup.ts';
 export { Latencies } from './bench/latencies.ts';
 export { runBench } from './bench/run-bench.ts';
 export { runCopy } from './copy/run-copy.ts';
 export { type Actions, runProgram } from './program/program.ts';
-export type { ClientCommand, ClientSettings } from './settings/admin-settings.ts';
+export type { AdminCommand, AdminSettings } from './settings/admin-settings.ts';
 export type { BackupSettings } from './settings/backup-settings.ts';
 export type { BenchSettings } from './settings/bench-settings.ts';
 export { copySettings } from './settings/copy-settings.ts';

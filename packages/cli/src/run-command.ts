@@ -1,5 +1,5 @@
 import type { NodeParts } from '@smalti/node';
-import { runClient } from './admin/run-admin.ts';
+import { runAdmin } from './admin/run-admin.ts';
 import { runBackup, runVerify } from './backup/run-backup.ts';
 import { runRestore } from './backup/run-restore.ts';
 import { runBench } from './bench/run-bench.ts';
@@ -7,12 +7,12 @@ import { forNodeUser } from './data-directory/directory-owner.ts';
 import { runDoctor } from './doctor/run-doctor.ts';
 import { runNodeProcess } from './node/run-node.ts';
 import { runProgram } from './program/program.ts';
-import { runRecover, terminal } from './recover/run-recover.ts';
-import type { OfflineSettings } from './settings/config-module.ts';
+import { runRecover, terminalPrompt } from './recover/run-recover.ts';
+import type { DataSettings } from './settings/config-module.ts';
 import { runStart } from './start/run-start.ts';
 import { ExitCode } from './terminal/output.ts';
 import { guardStartup } from './terminal/startup-signals.ts';
-import { lastingOutput, standardStreams } from './terminal/streams.ts';
+import { bufferedStreams, standardStreams } from './terminal/streams.ts';
 
 /** How long pending output may take to flush before the process exits. */
 const FLUSH_MS = 500;
@@ -31,7 +31,7 @@ export async function runCommand(deps: NodeParts): Promise<void> {
   const output = standardStreams();
   const [, script = '', ...args] = process.argv;
   const program = [process.execPath, ...NODE_OPTIONS, ...process.execArgv, script];
-  const withParts = <Settings extends OfflineSettings>(settings: Settings): Settings => ({
+  const withPlugins = <Settings extends DataSettings>(settings: Settings): Settings => ({
     ...settings,
     plugins: { ...deps.plugins, ...settings.plugins },
   });
@@ -39,17 +39,17 @@ export async function runCommand(deps: NodeParts): Promise<void> {
     args,
     {
       node: (settings, keys) => runNodeProcess(settings, keys, deps),
-      start: (settings) => runStart(settings, program, lastingOutput()),
-      client: (settings) => runClient(settings, output),
+      start: (settings) => runStart(settings, program, bufferedStreams()),
+      admin: (settings) => runAdmin(settings, output),
       bench: (settings) => runBench(settings, output, interrupted()),
       copy: async (settings) => (await import('./copy/run-copy.ts')).runCopy(settings, output, interrupted()),
-      doctor: (settings) => runDoctor(withParts(settings), output),
+      doctor: (settings) => runDoctor(withPlugins(settings), output),
       backup: (settings) => runBackup(settings, output),
       verify: (settings) => runVerify(settings, output),
       restore: (settings, keys) =>
-        forNodeUser(settings, output, () => runRestore(withParts(settings), keys, output)),
+        forNodeUser(settings, output, () => runRestore(withPlugins(settings), keys, output)),
       recover(settings, keys) {
-        const recover = () => runRecover(withParts(settings), keys, output, terminal());
+        const recover = () => runRecover(withPlugins(settings), keys, output, terminalPrompt());
         const { into, keyFile, data: predecessor } = settings;
         return into === null
           ? recover()

@@ -1,6 +1,6 @@
 import type { AdminRequest } from '../requests/ask-node.ts';
 import { askNode, type Failure, type NodeAnswer } from '../requests/ask-node.ts';
-import type { ClientSettings } from '../settings/admin-settings.ts';
+import type { AdminSettings } from '../settings/admin-settings.ts';
 
 /** The failures after which another node may succeed. */
 const ELSEWHERE: ReadonlySet<string> = new Set([
@@ -17,7 +17,7 @@ const ELSEWHERE: ReadonlySet<string> = new Set([
  * Tries the nodes in turn until one accepts the request. It moves to the next node only if the previous node certainly did nothing.
  * Most requests are safe to repeat, but an operator should inspect an unknown outcome.
  */
-export async function askAny(settings: ClientSettings, request: AdminRequest): Promise<NodeAnswer> {
+export async function askAny(settings: AdminSettings, request: AdminRequest): Promise<NodeAnswer> {
   let last: NodeAnswer | null = null;
   for (const address of settings.http) {
     last = await askNode(address, request, settings, settings.timeoutMs);

@@ -8,7 +8,7 @@ import type { Body } from '../requests/ask-node.ts';
 import { printable, showTime } from '../terminal/format.ts';
 
 /** Describes the backups in one line, followed by a line for each warning. Returns an empty string if no node is known to have an archive. */
-export function backupNews(statuses: readonly Body[]): string {
+export function showBackupStatus(statuses: readonly Body[]): string {
   const report = backupsIn(statuses);
   if (report === null) return '';
   const lines = [stateLine(report), ...report.warnings.map((text) => `backup warning: ${text}`)];

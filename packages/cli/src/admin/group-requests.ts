@@ -1,8 +1,8 @@
 import type { AdminRequest } from '../requests/ask-node.ts';
-import type { ClientSettings, GroupCommand } from '../settings/admin-settings.ts';
+import type { AdminSettings, GroupCommand } from '../settings/admin-settings.ts';
 
 /** Returns the HTTP request for a command. */
-export function requestOf(command: GroupCommand, { force, timeoutMs }: ClientSettings): AdminRequest {
+export function requestOf(command: GroupCommand, { force, timeoutMs }: AdminSettings): AdminRequest {
   const query = new URLSearchParams({ timeout: String(timeoutMs), ...(force ? { force: 'true' } : {}) });
   switch (command.name) {
     case 'status':

@@ -2,8 +2,8 @@ import { BACKUPS_FAIL } from '@smalti/node/internal';
 import type { NodeAnswer } from '../requests/ask-node.ts';
 import { type Body, listOf } from '../requests/ask-node.ts';
 import { cell, NONE, showBytes, table, timeCell } from '../terminal/format.ts';
-import { backupNews } from './backup-status.ts';
-import { isReachable, memberNews } from './member-warnings.ts';
+import { showBackupStatus } from './backup-status.ts';
+import { isReachable, memberWarnings } from './member-warnings.ts';
 
 /** Formats the members as the queried node sees them. */
 export function showMembers(body: Body): string {
@@ -24,7 +24,7 @@ export function showMembers(body: Body): string {
   const voters = members.filter(({ role }) => role === 'voter').length;
   const leader = body.leader === null ? 'there is no leader' : `${cell(body.leader)} is the leader`;
   const sum = `${voters} of ${members.length} members vote, ${leader}, according to ${cell(body.id)}; committed ${cell(body.committed)}\n`;
-  return table(head, rows) + sum + memberNews(body);
+  return table(head, rows) + sum + memberWarnings(body);
 }
 
 const REACHABLE_LABELS: Readonly<Record<string, string>> = { true: 'yes', false: 'no' };
@@ -58,8 +58,8 @@ export function showStatuses(answers: readonly (readonly [string, NodeAnswer])[]
   return (
     table(head, rows) +
     showResources(bodies) +
-    backupNews(bodies) +
-    (best === undefined ? '' : memberNews(best))
+    showBackupStatus(bodies) +
+    (best === undefined ? '' : memberWarnings(best))
   );
 }
 

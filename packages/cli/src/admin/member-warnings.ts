@@ -10,7 +10,7 @@ export function isReachable(member: Body, { id }: Body): boolean | null {
 }
 
 /** Returns a line for each membership problem: unreachable voters, and ids that two running nodes share. */
-export function memberNews(body: Body): string {
+export function memberWarnings(body: Body): string {
   const members = listOf(body.members);
   const twice = members.flatMap((member, i) => {
     const other = members.find(({ id }, j) => id === member.id && j > i);

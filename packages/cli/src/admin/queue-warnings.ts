@@ -1,6 +1,6 @@
 import type { QueueListing, QueueSummary } from '@smalti/node/view';
 import { askNode, type Failure } from '../requests/ask-node.ts';
-import type { ClientSettings } from '../settings/admin-settings.ts';
+import type { AdminSettings } from '../settings/admin-settings.ts';
 import { printable } from '../terminal/format.ts';
 import { stateOf, tableOf } from './work-views.ts';
 
@@ -9,12 +9,15 @@ const MAX_QUEUES = 20;
 const MAX_REQUESTS = 20;
 
 /** The queues that have dead jobs or are paused, or the reason why they are unknown. */
-export type QueueNews =
+export type QueueWarnings =
   | { readonly queues: readonly QueueSummary[]; readonly hasMore: boolean }
   | { readonly failure: Failure };
 
 /** Returns null if the node has no such listing, because it runs an older release or a custom machine. */
-export async function askForQueueNews(address: string, settings: ClientSettings): Promise<QueueNews | null> {
+export async function askForQueueWarnings(
+  address: string,
+  settings: AdminSettings,
+): Promise<QueueWarnings | null> {
   const queues: QueueSummary[] = [];
   for (let [query, requests] = ['', 1]; ; requests++) {
     const request = { method: 'GET', path: `/queues/attention${query}`, body: null } as const;
@@ -29,10 +32,11 @@ export async function askForQueueNews(address: string, settings: ClientSettings)
 }
 
 /** Formats the queues with the addresses of their pages in the node's dashboard. Returns an empty string if there are none. */
-export function showQueueNews(news: QueueNews, address: string, { tls }: ClientSettings): string {
-  if ('failure' in news) return `\nthe state of the queues is unknown: ${printable(news.failure.message)}\n`;
+export function showQueueWarnings(warnings: QueueWarnings, address: string, { tls }: AdminSettings): string {
+  if ('failure' in warnings)
+    return `\nthe state of the queues is unknown: ${printable(warnings.failure.message)}\n`;
   const dashboard = `${tls == null ? 'http' : 'https'}://${address}/`;
-  const rows = news.queues.map((queue) => [
+  const rows = warnings.queues.map((queue) => [
     queue.name,
     stateOf(queue),
     String(queue.dead),
@@ -41,5 +45,5 @@ export function showQueueNews(news: QueueNews, address: string, { tls }: ClientS
   ]);
   const shown =
     rows.length === 0 ? '' : `\n${tableOf('queues', ['QUEUE', 'STATE', 'DEAD', 'WAITING', 'PAGE'], rows)}`;
-  return news.hasMore ? `${shown}more queues may have dead jobs or be paused: see ${dashboard}\n` : shown;
+  return warnings.hasMore ? `${shown}more queues may have dead jobs or be paused: see ${dashboard}\n` : shown;
 }

@@ -1,6 +1,6 @@
 import { askNode, listOf, type NodeAnswer } from '../requests/ask-node.ts';
 import { failureLine, printFailure } from '../requests/print-failure.ts';
-import type { ClientSettings, GroupCommand } from '../settings/admin-settings.ts';
+import type { AdminSettings, GroupCommand } from '../settings/admin-settings.ts';
 import { isWorkCommand } from '../settings/work-command.ts';
 import { jsonText } from '../terminal/format.ts';
 import type { Output } from '../terminal/output.ts';
@@ -8,11 +8,11 @@ import { ExitCode } from '../terminal/output.ts';
 import { askAny } from './ask-any.ts';
 import { requestOf } from './group-requests.ts';
 import { bestOf, showAudit, showMembers, showStatuses } from './group-views.ts';
-import { askForQueueNews, showQueueNews } from './queue-warnings.ts';
+import { askForQueueWarnings, showQueueWarnings } from './queue-warnings.ts';
 import { runWork } from './run-work.ts';
 
 /** Runs an operator's command against a running group, and prints the outcome. Returns the exit code. */
-export async function runClient(settings: ClientSettings, output: Output): Promise<number> {
+export async function runAdmin(settings: AdminSettings, output: Output): Promise<number> {
   const { command } = settings;
   if (isWorkCommand(command)) return runWork(command, settings, output);
   if (command.name === 'status') return queryAllNodes(command, settings, output, showStatuses);
@@ -28,7 +28,7 @@ export async function runClient(settings: ClientSettings, output: Output): Promi
 /** Queries all nodes, even if some of them fail. */
 async function queryAllNodes(
   command: GroupCommand,
-  settings: ClientSettings,
+  settings: AdminSettings,
   output: Output,
   show: (answers: readonly (readonly [string, NodeAnswer])[]) => string,
 ): Promise<number> {
@@ -45,16 +45,16 @@ async function queryAllNodes(
   });
   const best = bestOf(answers.flatMap(([, answer]) => (answer.ok ? [answer.body] : [])));
   const [asked = ''] = answers.find(([, answer]) => answer.ok && answer.body === best) ?? [];
-  const news =
-    command.name === 'status' && best !== undefined ? await askForQueueNews(asked, settings) : null;
+  const warnings =
+    command.name === 'status' && best !== undefined ? await askForQueueWarnings(asked, settings) : null;
   if (json) {
     const nodes = answers.map(([address, answer]) => ({
       http: address,
       ...(answer.ok ? { [command.name]: answer.body } : { failure: answer.failure }),
-      ...(news !== null && address === asked ? { attention: news } : {}),
+      ...(warnings !== null && address === asked ? { attention: warnings } : {}),
     }));
     output.out(jsonText(nodes));
-  } else output.out(show(answers) + (news === null ? '' : showQueueNews(news, asked, settings)));
+  } else output.out(show(answers) + (warnings === null ? '' : showQueueWarnings(warnings, asked, settings)));
   const failures = answers.flatMap(([, answer]) => (answer.ok ? [] : [answer.failure]));
   for (const failure of failures) output.error(failureLine(failure));
   return failures.length === 0 ? ExitCode.done : ExitCode.failed;

@@ -3,7 +3,7 @@ import type { JobListing, JobsChanged, Listing, QueueListing, ScheduleListing } 
 import type { AdminRequest, Failure } from '../requests/ask-node.ts';
 import { type Body, listOf } from '../requests/ask-node.ts';
 import { printFailure } from '../requests/print-failure.ts';
-import type { ClientSettings } from '../settings/admin-settings.ts';
+import type { AdminSettings } from '../settings/admin-settings.ts';
 import type { ChangeCommand, ListCommand, WorkCommand } from '../settings/work-command.ts';
 import { jsonText, printable, printableLines } from '../terminal/format.ts';
 import type { Output } from '../terminal/output.ts';
@@ -25,7 +25,7 @@ class RequestFailed extends Error {
 /** Runs a command on queues, jobs, schedules or locks, and prints the outcome. Returns the exit code. */
 export async function runWork(
   command: WorkCommand,
-  settings: ClientSettings,
+  settings: AdminSettings,
   output: Output,
 ): Promise<number> {
   try {
@@ -38,7 +38,7 @@ export async function runWork(
   }
 }
 
-async function list(command: ListCommand, settings: ClientSettings, output: Output): Promise<number> {
+async function list(command: ListCommand, settings: AdminSettings, output: Output): Promise<number> {
   let listing = await readPages(command, settings);
   if (command.name === 'queues' && command.sampleMs > 0) {
     await sleep(command.sampleMs);
@@ -71,7 +71,7 @@ async function list(command: ListCommand, settings: ClientSettings, output: Outp
  * Fetches the pages of a listing up to the command's limit, and concatenates them. Each page has its rows in the field that is named
  * after the command.
  */
-async function readPages(command: ListCommand, settings: ClientSettings): Promise<Listing> {
+async function readPages(command: ListCommand, settings: AdminSettings): Promise<Listing> {
   const rows: Body[] = [];
   for (let after: string | null = null; ; ) {
     const parameters = after === null ? [] : [`after=${after}`];
@@ -110,7 +110,7 @@ function withThroughput(before: QueueListing, now: QueueListing): QueueListing {
   return { ...now, queues };
 }
 
-async function change(command: ChangeCommand, settings: ClientSettings, output: Output): Promise<number> {
+async function change(command: ChangeCommand, settings: AdminSettings, output: Output): Promise<number> {
   const query = queryOf({
     queue: command.queue,
     schedule: 'schedule' in command ? command.schedule : null,
@@ -139,7 +139,7 @@ function queryOf(parameters: Readonly<Record<string, string | number | null>>): 
     .join('&');
 }
 
-async function send(settings: ClientSettings, request: Omit<AdminRequest, 'body'>): Promise<Body> {
+async function send(settings: AdminSettings, request: Omit<AdminRequest, 'body'>): Promise<Body> {
   const answer = await askAny(settings, { ...request, body: null, checkWith: 'audit' });
   if (!answer.ok) throw new RequestFailed(answer.failure);
   return answer.body;

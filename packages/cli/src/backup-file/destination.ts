@@ -59,7 +59,7 @@ export async function openDestination(name: string, force: boolean, stdout: Stdo
 /** The backup is named `NAME.part` until it is complete and on disk. */
 async function fileDestination(name: string, force: boolean): Promise<Destination> {
   const file = await followLinks(name);
-  const part = `${file}.part`;
+  const temporary = `${file}.part`;
   const checkFile = async (): Promise<void> => {
     if ((await isRegularFile(file)) && !force) {
       throw new UsageError('FILE', name, 'already exists; choose another name, or replace it with --force');
@@ -67,8 +67,8 @@ async function fileDestination(name: string, force: boolean): Promise<Destinatio
   };
   await checkFile();
   // Remove a file left by an interrupted run, because reusing it would keep its old permissions.
-  if (await isRegularFile(part)) await rm(part).catch(() => {});
-  const staged = await BackupFile.create(part);
+  if (await isRegularFile(temporary)) await rm(temporary).catch(() => {});
+  const staged = await BackupFile.create(temporary);
   return {
     staged,
     isStdout: false,
@@ -77,7 +77,7 @@ async function fileDestination(name: string, force: boolean): Promise<Destinatio
       await staged.close();
       await checkFile();
       try {
-        await rename(part, file);
+        await rename(temporary, file);
         await syncFolder(dirname(file));
       } catch (error) {
         throw writeError(file, error);
@@ -85,7 +85,7 @@ async function fileDestination(name: string, force: boolean): Promise<Destinatio
     },
     async close() {
       await staged.close();
-      await rm(part).catch(() => {});
+      await rm(temporary).catch(() => {});
     },
   };
 }

@@ -26,7 +26,7 @@ const POLL_MS = 500;
 const MAX_ANSWER_BYTES = 64 * 1024;
 
 /** A request for a backup. */
-export interface ArchiveRequest {
+export interface BackupRequest {
   /** Asks for a new checkpoint. With null, the node sends its newest existing checkpoint. */
   readonly take: { readonly quorumTimeoutMs: number } | null;
   readonly credentials: Credentials;
@@ -65,9 +65,9 @@ export async function checkpointsOf(
  *
  * @throws SmaltiError if the file cannot be written.
  */
-export async function fetchArchive(
+export async function fetchBackup(
   address: string,
-  request: ArchiveRequest,
+  request: BackupRequest,
   into: BackupFile,
 ): Promise<Failure | null> {
   const { take, credentials, timeoutMs, progress } = request;
@@ -106,7 +106,7 @@ export async function fetchArchive(
 /** Shows the progress of a checkpoint until `signal` aborts. The size of the previous checkpoint serves as the total. */
 async function showCheckpoint(
   address: string,
-  { credentials, timeoutMs, progress }: ArchiveRequest,
+  { credentials, timeoutMs, progress }: BackupRequest,
   signal: AbortSignal,
   onResponse: () => void,
 ): Promise<void> {

@@ -13,7 +13,7 @@ import { ExitCode } from '../terminal/output.ts';
 import { withProgress } from '../terminal/progress.ts';
 import { showList } from './archive-list.ts';
 import { type ArchivedState, ArchiveSource, signal } from './archive-source.ts';
-import { type ArchiveRequest, checkpointsOf, fetchArchive } from './fetch-backup.ts';
+import { type BackupRequest, checkpointsOf, fetchBackup } from './fetch-backup.ts';
 
 /** How long each node waits for a majority before an older checkpoint is considered. That is enough for an election. */
 const QUORUM_WAIT_MS = 5_000;
@@ -96,10 +96,10 @@ async function download(settings: BackupSettings, into: BackupFile, output: Outp
   const { http, fresh, token, password = null, tls = null, timeoutMs, json } = settings;
   const credentials = { token, password, tls };
   const quorumTimeoutMs = fresh ? timeoutMs : Math.min(timeoutMs, QUORUM_WAIT_MS);
-  const fetchFrom = async (address: string, take: ArchiveRequest['take']): Promise<Failure | null> => {
+  const fetchFrom = async (address: string, take: BackupRequest['take']): Promise<Failure | null> => {
     await into.clear();
     return await withProgress(`from ${address}`, json ? null : output, (progress) =>
-      fetchArchive(address, { take, credentials, timeoutMs, progress }, into),
+      fetchBackup(address, { take, credentials, timeoutMs, progress }, into),
     );
   };
   const refusals = new Map<string, Failure>();

@@ -26,8 +26,8 @@ import { nodeHasher } from '@smalti/platform-node';
 import { appendArchived, type Founding, foundFrom, goOnFrom } from '@smalti/raft';
 import { BackupFile, type Stdin } from '../backup-file/backup-file.ts';
 import { NewNode } from '../data-directory/new-node.ts';
-import { type MadeNode, startCommands } from '../data-directory/start-instructions.ts';
-import { called } from '../data-directory/store-call.ts';
+import { type MadeNode, startInstructions } from '../data-directory/start-instructions.ts';
+import { storeCall } from '../data-directory/store-call.ts';
 import type { RestoreSettings } from '../settings/backup-settings.ts';
 import type { Output } from '../terminal/output.ts';
 import { ExitCode } from '../terminal/output.ts';
@@ -130,7 +130,7 @@ function writeLog(
     }
   }
   return node.writeLog(async (log) => {
-    await called((done) =>
+    await storeCall((done) =>
       log.resetTo(checkpoint.manifest.anchor, checkpoint.hardState, checkpoint.birth, done),
     );
     if (!hasEntries(point)) return;
@@ -207,7 +207,7 @@ function printResult(
     const next =
       settings.listen === ''
         ? 'the node has no peer port: start the program as usual, with this directory as its option data\n'
-        : startCommands({ ...settings, cluster });
+        : startInstructions({ ...settings, cluster });
     output.out(made + next);
   }
 }

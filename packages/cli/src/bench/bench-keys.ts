@@ -11,7 +11,7 @@ const BYTES_AT_ONCE = 1024 * 1024;
 const LETTERS = 'abcdefghijklmnopqrstuvwxyz0123456789';
 
 /** The keys that a benchmark writes, under a unique random prefix. */
-export class OwnKeys {
+export class BenchKeys {
   readonly prefix = `smalti-bench:${randomBytes(6).toString('hex')}:`;
   readonly count: number;
   readonly #open: () => Promise<LoadConnection>;

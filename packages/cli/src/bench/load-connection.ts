@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { command, connected, type Entrance } from '../requests/redis-socket.ts';
+import { type ConnectOptions, command, openSocket } from '../requests/redis-socket.ts';
 
 const LF = 10;
 
@@ -29,8 +29,8 @@ export class LoadConnection {
   }
 
   /** @throws Error if the connection or the authentication fails. */
-  static async open(address: string, { password, tls, timeoutMs }: Entrance): Promise<LoadConnection> {
-    const socket = await connected(address, tls, timeoutMs);
+  static async open(address: string, { password, tls, timeoutMs }: ConnectOptions): Promise<LoadConnection> {
+    const socket = await openSocket(address, tls, timeoutMs);
     const connection = new LoadConnection(socket);
     if (password === null) return connection;
     const reply = await connection.ask(command('AUTH', Buffer.from(password).toString('latin1')));

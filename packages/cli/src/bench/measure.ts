@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Entrance } from '../requests/redis-socket.ts';
-import { type OwnKeys, randomText } from './bench-keys.ts';
+import type { ConnectOptions } from '../requests/redis-socket.ts';
+import { type BenchKeys, randomText } from './bench-keys.ts';
 import { Latencies } from './latencies.ts';
 import { LoadConnection } from './load-connection.ts';
 
@@ -35,13 +35,13 @@ const RECONNECT_DELAY_MS = 100;
 export async function measure(
   trial: Trial,
   addresses: readonly string[],
-  entrance: Entrance,
-  keys: OwnKeys,
+  access: ConnectOptions,
+  keys: BenchKeys,
   signal: AbortSignal,
 ): Promise<Measured> {
   const clients = Array.from(
     { length: trial.connections },
-    (_, number) => new LoadClient(number, trial, keys, addresses, entrance),
+    (_, number) => new LoadClient(number, trial, keys, addresses, access),
   );
   await Promise.all(clients.map((client) => client.connect()));
   const latencies = new Latencies();
@@ -67,20 +67,26 @@ type Answered = (line: string | null, ms: number) => void;
 /** One closed-loop client. If its connection is lost, it continues on the next node. */
 class LoadClient {
   readonly #trial: Trial;
-  readonly #keys: OwnKeys;
+  readonly #keys: BenchKeys;
   readonly #value: string;
   readonly #addresses: readonly string[];
-  readonly #entrance: Entrance;
+  readonly #access: ConnectOptions;
   #connection: LoadConnection | null = null;
   #tries: number;
   #next: number;
 
-  constructor(number: number, trial: Trial, keys: OwnKeys, addresses: readonly string[], entrance: Entrance) {
+  constructor(
+    number: number,
+    trial: Trial,
+    keys: BenchKeys,
+    addresses: readonly string[],
+    access: ConnectOptions,
+  ) {
     this.#trial = trial;
     this.#keys = keys;
     this.#value = randomText(trial.size);
     this.#addresses = addresses;
-    this.#entrance = entrance;
+    this.#access = access;
     this.#tries = number;
     // Each client starts at a different key, and cycles through all keys.
     this.#next = Math.floor((number * keys.count) / trial.connections);
@@ -89,7 +95,7 @@ class LoadClient {
   /** Connects to the next node. Never rejects. */
   async connect(): Promise<void> {
     const address = this.#addresses[this.#tries++ % this.#addresses.length] as string;
-    this.#connection = await LoadConnection.open(address, this.#entrance).catch(() => null);
+    this.#connection = await LoadConnection.open(address, this.#access).catch(() => null);
   }
 
   async run(isOver: () => boolean, answered: Answered): Promise<void> {

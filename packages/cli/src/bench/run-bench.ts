@@ -1,12 +1,12 @@
 import type { Failure } from '../requests/ask-node.ts';
 import { findNodes } from '../requests/find-nodes.ts';
 import { printFailure } from '../requests/print-failure.ts';
-import { type Entrance, redisFailure } from '../requests/redis-socket.ts';
+import { type ConnectOptions, redisFailure } from '../requests/redis-socket.ts';
 import type { BenchSettings } from '../settings/bench-settings.ts';
 import { showBytes, table } from '../terminal/format.ts';
 import type { Output } from '../terminal/output.ts';
 import { ExitCode } from '../terminal/output.ts';
-import { OwnKeys, randomText } from './bench-keys.ts';
+import { BenchKeys, randomText } from './bench-keys.ts';
 import { LoadConnection } from './load-connection.ts';
 import { type Measured, measure, type Trial, type Work } from './measure.ts';
 
@@ -30,18 +30,18 @@ export async function runBench(
   const printNotice = (text: string): void => (json ? undefined : output.error(text));
   for (const { code, message } of failures) printNotice(`${code} ${message}; measuring the other nodes\n`);
 
-  const entrance = { password, tls, timeoutMs };
-  const keys = new OwnKeys(settings.keys, () => openAny(resp, entrance));
+  const access = { password, tls, timeoutMs };
+  const keys = new BenchKeys(settings.keys, () => openAny(resp, access));
   const trials = trialsOf(settings);
   const measured: Measured[] = [];
   let wrong: Failure | null = null;
   try {
     printNotice(`${resp.join(', ')}: ${introduction(await keys.all(), keys, trials)}`);
     await measureAll(trials, keys, signal, async (trial, number) => {
-      const { lastLine } = output;
-      lastLine?.show(`${number} of ${trials.length}: ${trial.work}`.slice(0, lastLine.width));
-      const result = await measure(trial, resp, entrance, keys, signal);
-      lastLine?.show('');
+      const { statusLine } = output;
+      statusLine?.show(`${number} of ${trials.length}: ${trial.work}`.slice(0, statusLine.width));
+      const result = await measure(trial, resp, access, keys, signal);
+      statusLine?.show('');
       // An interrupted trial is not meaningful.
       if (!signal.aborted) measured.push(result);
     });
@@ -57,7 +57,7 @@ export async function runBench(
 /** Writes the keys, runs all trials, and removes the keys even after a failure. */
 async function measureAll(
   trials: readonly Trial[],
-  keys: OwnKeys,
+  keys: BenchKeys,
   signal: AbortSignal,
   run: (trial: Trial, number: number) => Promise<void>,
 ): Promise<void> {
@@ -86,7 +86,7 @@ function trialsOf({ connections, sizes, pipelines, seconds }: BenchSettings): re
 }
 
 /** Describes what the benchmark is about to do, and how it affects other clients of the group. */
-function introduction(others: number, { count, prefix }: OwnKeys, trials: readonly Trial[]): string {
+function introduction(others: number, { count, prefix }: BenchKeys, trials: readonly Trial[]): string {
   const bytes = count * Math.max(...trials.map(({ size }) => size));
   const seconds = trials.reduce((sum, { ms }) => sum + ms, 0) / 1_000;
   const there =
@@ -99,11 +99,11 @@ function introduction(others: number, { count, prefix }: OwnKeys, trials: readon
   );
 }
 
-async function openAny(addresses: readonly string[], entrance: Entrance): Promise<LoadConnection> {
+async function openAny(addresses: readonly string[], access: ConnectOptions): Promise<LoadConnection> {
   let last: unknown = null;
   for (const address of addresses) {
     try {
-      return await LoadConnection.open(address, entrance);
+      return await LoadConnection.open(address, access);
     } catch (error) {
       last = error;
     }

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { command, connected, type Entrance } from '../requests/redis-socket.ts';
+import { type ConnectOptions, command, openSocket } from '../requests/redis-socket.ts';
 
 /** A RESP2 reply. Strings are latin1, with one character for each byte. */
 export type Reply = string | number | null | readonly Reply[];
@@ -8,7 +8,7 @@ export type Reply = string | number | null | readonly Reply[];
 export class ReplyError extends Error {}
 
 /** The address of a server, and the credentials for it. */
-export interface RedisEndpoint extends Entrance {
+export interface RedisEndpoint extends ConnectOptions {
   readonly address: string;
   readonly user: string | null;
 }
@@ -46,7 +46,7 @@ export class RedisConnection {
   /** @throws Error if the connection or the authentication fails. */
   static async open(endpoint: RedisEndpoint): Promise<RedisConnection> {
     const { address, tls, timeoutMs, user, password } = endpoint;
-    const connection = new RedisConnection(await connected(address, tls, timeoutMs), endpoint);
+    const connection = new RedisConnection(await openSocket(address, tls, timeoutMs), endpoint);
     try {
       const login = [user ?? [], password ?? []].flat().map(toLatin1);
       if (password !== null) await connection.call('AUTH', ...login).catch(ignoreUnneededPassword);

@@ -28,7 +28,7 @@ const FIRST_FREE_PORT = 1_024;
 const USUAL_PORT = 9_001;
 
 /** Returns instructions for starting the new cluster: with the flags that its nodes had, or with complete commands. */
-export function startCommands(node: MadeNode): string {
+export function startInstructions(node: MadeNode): string {
   const { id, data, cluster, network, keyFile, listen, address, config, usual = {} } = node;
   const { port } = splitAddress(listen);
   const base = port - RESP_PORT_OFFSET < FIRST_FREE_PORT ? USUAL_PORT : port;

@@ -50,8 +50,8 @@ export async function examine(path: string, section: Section, plugins?: Plugins)
   return await examineBackups(path, names, section);
 }
 
-function reportOf(path: string, parts: Partial<Report>): Report {
-  return { path, nodes: [], backups: [], findings: [], ...parts };
+function reportOf(path: string, fields: Partial<Report>): Report {
+  return { path, nodes: [], backups: [], findings: [], ...fields };
 }
 
 async function examineNodeFolder(folder: string, section: Section, plugins?: Plugins): Promise<NodeReport> {

@@ -15,7 +15,7 @@ import {
 import { CHECKPOINTS, type DirectoryStores, readStoreRecord } from '@smalti/node/internal';
 import { nodePlatform, openDisk } from '@smalti/platform-node';
 import { type ChunksOwner, findChunksOwner } from '@smalti/storage-chunks';
-import { called } from '../data-directory/store-call.ts';
+import { storeCall } from '../data-directory/store-call.ts';
 import { damage, damageOf, type Finding } from './finding.ts';
 import { findingsLogger, meaningOfCheckpoints } from './findings-logger.ts';
 
@@ -70,10 +70,10 @@ export async function readCheckpoints(
     const intact = new Set<PartName>();
     for (const manifest of store.manifests()) {
       const { anchor, agreed, bytes } = manifest;
-      const { parts, missing, root } = await checkChunks(store, manifest, platform.hasher, intact);
-      reports.push({ ...anchor, agreed, bytes, parts, missing });
+      const { chunks, missing, root } = await checkChunks(store, manifest, platform.hasher, intact);
+      reports.push({ ...anchor, agreed, bytes, parts: chunks, missing });
       if (root !== null && missing === 0) roots.set(manifest.root, root);
-      else if (agreed) findings.push(notWhole(folder, manifest, parts, missing));
+      else if (agreed) findings.push(notWhole(folder, manifest, chunks, missing));
     }
     return { owner, store, reports, roots };
   } catch (error) {
@@ -82,9 +82,9 @@ export async function readCheckpoints(
   }
 }
 
-function notWhole(folder: string, { anchor }: Manifest, parts: number, missing: number): Finding {
+function notWhole(folder: string, { anchor }: Manifest, chunks: number, missing: number): Finding {
   const text =
-    `${folder}: the checkpoint at index ${anchor.index} has ${missing} of ${parts} chunks missing or corrupt. ` +
+    `${folder}: the checkpoint at index ${anchor.index} has ${missing} of ${chunks} chunks missing or corrupt. ` +
     'The node fetches them from its peers when they are needed; if no peer is left, restore the group from a ' +
     'backup';
   return damage('STORAGE_CORRUPT', text);
@@ -99,9 +99,9 @@ async function checkChunks(
   { root: name }: Manifest,
   hasher: Hasher,
   intact: Set<PartName>,
-): Promise<{ readonly parts: number; readonly missing: number; readonly root: CheckpointRoot | null }> {
-  const get = (part: PartName) => called<Uint8Array | null>((done) => store.get(part, done));
-  let [parts, missing] = [0, 0];
+): Promise<{ readonly chunks: number; readonly missing: number; readonly root: CheckpointRoot | null }> {
+  const get = (chunk: PartName) => storeCall<Uint8Array | null>((done) => store.get(chunk, done));
+  let [chunks, missing] = [0, 0];
   try {
     const search = reach(name, hasher, () => false);
     for (let step = search.next(); step.done !== true; ) {
@@ -109,20 +109,20 @@ async function checkChunks(
         step = search.next(await Promise.all(step.value.get.map(get)));
         continue;
       }
-      parts += step.value.names.length;
-      const unread = step.value.names.filter((part) => !intact.has(part));
+      chunks += step.value.names.length;
+      const unread = step.value.names.filter((chunk) => !intact.has(chunk));
       const found = await Promise.all(unread.map(get));
-      for (const [i, part] of unread.entries()) {
+      for (const [i, chunk] of unread.entries()) {
         if (found[i] === null) missing += 1;
-        else intact.add(part);
+        else intact.add(chunk);
       }
       step = search.next();
     }
     const bytes = await get(name);
-    return { parts, missing, root: bytes === null ? null : openRoot(name, bytes, hasher) };
+    return { chunks, missing, root: bytes === null ? null : openRoot(name, bytes, hasher) };
   } catch (error) {
     // The chunk matches its hash, but does not belong to this checkpoint.
-    if (error instanceof DamagedPart) return { parts, missing: missing + 1, root: null };
+    if (error instanceof DamagedPart) return { chunks, missing: missing + 1, root: null };
     throw error;
   }
 }

@@ -21,10 +21,10 @@ export type NodeMessage =
   | { readonly type: 'failed'; readonly line: string }
   /** The node is exiting because the group has removed it. */
   | { readonly type: 'removed'; readonly line: string }
-  | Wish;
+  | DemoRequest;
 
 /** A request from a user of the node's dashboard. */
-export type Wish =
+export type DemoRequest =
   | { readonly type: 'strike'; readonly node: string; readonly misfortune: Misfortune }
   /** Starts or stops the continuous demo writes. */
   | { readonly type: 'write'; readonly isWanted: boolean };

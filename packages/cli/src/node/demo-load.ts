@@ -15,7 +15,7 @@ const ALWAYS = { nx: false, xx: false, gt: false, lt: false };
 const PADDING = 'smalti '.repeat(1_000);
 
 /** Generates the demo's load, modelled on a small shop: a few hundred commands and 3 MB per second, with 30 MB stored at a time. */
-export class SteadyWrites {
+export class DemoLoad {
   readonly #service: KvService;
   /** The prefix is random, so it cannot collide with a user's keys. */
   readonly #prefix = `smalti-demo:${randomBytes(6).toString('hex')}:`;

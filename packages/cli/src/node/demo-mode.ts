@@ -8,20 +8,20 @@ import {
   usesKeyspace,
 } from '@smalti/node/internal';
 import { type ParentMessage, sendToParent } from '../local-cluster/ipc-messages.ts';
-import { SteadyWrites } from './demo-load.ts';
+import { DemoLoad } from './demo-load.ts';
 
 /**
  * Forwards demo requests from this node's dashboard to the parent process (`smalti start`), and carries out the parent's instructions on
  * this node.
  */
-export class IpcRehearsal implements KvRehearsal {
+export class DemoMode implements KvRehearsal {
   view: RehearsalView | null = null;
   readonly #node: KvNode<AnyStateMachine>;
-  readonly #writes: SteadyWrites | null;
+  readonly #writes: DemoLoad | null;
 
   constructor(node: KvNode<AnyStateMachine>) {
     this.#node = node;
-    this.#writes = usesKeyspace(node) ? new SteadyWrites(node) : null;
+    this.#writes = usesKeyspace(node) ? new DemoLoad(node) : null;
   }
 
   /** Listens to the parent process, if there is an IPC channel. */

@@ -16,8 +16,8 @@ import { pino } from 'pino';
 import { sendToParent } from '../local-cluster/ipc-messages.ts';
 import { type LogOutput, standardOutput } from '../terminal/log-output.ts';
 import { ExitCode, errorLine, exitCodeOf } from '../terminal/output.ts';
-import { lastLineHere } from '../terminal/status-line.ts';
-import { IpcRehearsal } from './demo-mode.ts';
+import { openStatusLine } from '../terminal/status-line.ts';
+import { DemoMode } from './demo-mode.ts';
 import { NodeSignals } from './node-signals.ts';
 import { StartupReporter } from './startup-reporter.ts';
 
@@ -47,13 +47,13 @@ export async function runNodeProcess(
     // Log this as an error whatever the log level is, because the lost lines had already passed the log level filter.
     logger.error('log lines were dropped', { count, because });
   });
-  const lastLine = lastLineHere((text) => output.write(text));
+  const statusLine = openStatusLine((text) => output.write(text));
   const write = (line: string): void => output.write(line);
   const lines = {
-    write: lastLine === undefined ? write : (line: string) => lastLine.above(() => write(line)),
+    write: statusLine === undefined ? write : (line: string) => statusLine.above(() => write(line)),
   };
   const logger: Logger = pinoLogger(settings.logLevel, { node: settings.id }, lines);
-  const reporter = new StartupReporter(logger, lastLine);
+  const reporter = new StartupReporter(logger, statusLine);
   const signals = new NodeSignals();
   for (const warning of warnings) logger.warn(warning);
   if (keys.doubt !== null) logger.warn(keys.doubt, { file: settings.keyFile });
@@ -107,9 +107,9 @@ async function runNode(
   logger.info('started', { ...facts, data: settings.data });
   const telemetry = openTelemetryOfProcess();
   if (telemetry !== null) node.reportTo(telemetry);
-  const rehearsal = new IpcRehearsal(node);
-  node.rehearsal = rehearsal;
-  rehearsal.listen();
+  const demo = new DemoMode(node);
+  node.rehearsal = demo;
+  demo.listen();
   sendToParent({ type: 'started', pid: process.pid });
   if (settings.bootstrap && process.connected === true) void reportEarlierBackups(node);
   signals.onReload(() => {

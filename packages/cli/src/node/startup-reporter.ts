@@ -2,7 +2,7 @@ import type { Logger } from '@smalti/core';
 import { type KvNode, type StartStage, startStage } from '@smalti/node/internal';
 import { sendToParent } from '../local-cluster/ipc-messages.ts';
 import { Bar } from '../terminal/bar.ts';
-import type { LastLine } from '../terminal/status-line.ts';
+import type { StatusLine } from '../terminal/status-line.ts';
 
 /** How often the node's progress is polled. */
 const POLL_INTERVAL_MS = 250;
@@ -17,10 +17,10 @@ export class StartupReporter {
   #hasReportedStage = false;
   #logged = performance.now();
 
-  /** @param lastLine undefined if there is no interactive terminal. */
-  constructor(logger: Logger, lastLine: LastLine | undefined) {
+  /** @param statusLine undefined if there is no interactive terminal. */
+  constructor(logger: Logger, statusLine: StatusLine | undefined) {
     this.#logger = logger;
-    this.#bar = lastLine === undefined ? null : new Bar(lastLine);
+    this.#bar = statusLine === undefined ? null : new Bar(statusLine);
   }
 
   /** Polls a node until it is online for the first time. */

@@ -1,6 +1,6 @@
 import type { Flags } from '@smalti/node/internal';
 import type { Command } from 'commander';
-import { repeatable } from './admin-commands.ts';
+import { repeatable } from './cluster-commands.ts';
 
 /** The commands for backup and recovery. */
 export type BackupCommand = 'backup' | 'verify' | 'restore' | 'recover';

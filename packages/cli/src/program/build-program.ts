@@ -12,13 +12,13 @@ import {
   withoutSecrets,
 } from '@smalti/node/internal';
 import { Command } from 'commander';
-import type { ClientCommand } from '../settings/admin-settings.ts';
+import type { AdminCommand } from '../settings/admin-settings.ts';
 import { dashed } from '../settings/config-module.ts';
 import type { CopySettings } from '../settings/copy-settings.ts';
 import { START_SETTINGS } from '../settings/start-settings.ts';
 import type { Output } from '../terminal/output.ts';
-import { addBenchCommand, addClientCommands, addCopyCommands, repeatable } from './admin-commands.ts';
 import { addBackupCommands, type BackupCommand, CONFIG_FLAG } from './backup-commands.ts';
+import { addAdminCommands, addBenchCommand, addCopyCommands, repeatable } from './cluster-commands.ts';
 import { bashScript } from './completion/bash.ts';
 import { SHELLS, shapeOf } from './completion/command-shape.ts';
 import { fishScript } from './completion/fish.ts';
@@ -35,7 +35,7 @@ interface Runs {
   readonly bench: Run;
   copy(direction: CopySettings['direction'], url: string, flags: Flags): Promise<void>;
   doctor(path: string, flags: Flags): Promise<void>;
-  client(name: ClientCommand['name'], words: readonly string[], flags: Flags): Promise<void>;
+  admin(name: AdminCommand['name'], words: readonly string[], flags: Flags): Promise<void>;
   backup(name: BackupCommand, file: string, flags: Flags): Promise<void>;
 }
 
@@ -83,7 +83,7 @@ export function build(args: readonly string[], output: Output, run: Runs): Comma
     .option('--data <dir>', 'the directory for all data and logs (default: .smalti)')
     .option('--fresh', 'start over: delete only what an earlier start created in the directory');
   addSettings(start, START_SETTINGS).action((options: Flags) => run.start(byFlag(options)));
-  addClientCommands(program, (name, words, options) => run.client(name, words, byFlag(options)));
+  addAdminCommands(program, (name, words, options) => run.admin(name, words, byFlag(options)));
   addBenchCommand(program, (options) => run.bench(byFlag(options)));
   addBackupCommands(program, (name, file, options) => run.backup(name, file, byFlag(options)));
   addCopyCommands(program, (direction, url, options) => run.copy(direction, url, byFlag(options)));
@@ -147,7 +147,7 @@ export function commandWords(): readonly CommandWords[] {
   const program = build(
     [],
     { out: () => {}, error: () => {} },
-    { node: none, start: none, client: none, bench: none, copy: none, doctor: none, backup: none },
+    { node: none, start: none, admin: none, bench: none, copy: none, doctor: none, backup: none },
   );
   return program.commands.map((command) => ({
     name: command.name(),

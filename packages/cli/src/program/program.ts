@@ -8,7 +8,7 @@ import {
   type StartSettings,
 } from '@smalti/node/internal';
 import { CommanderError } from 'commander';
-import { type ClientSettings, clientSettings } from '../settings/admin-settings.ts';
+import { type AdminSettings, adminSettings } from '../settings/admin-settings.ts';
 import {
   type BackupSettings,
   backupSettings,
@@ -34,7 +34,7 @@ export interface Actions {
   node(settings: ProcessSettings, keys: GroupKeys): Promise<number>;
   start(settings: StartSettings): Promise<number>;
   /** Runs an operator's command against a running group. */
-  client(settings: ClientSettings): Promise<number>;
+  admin(settings: AdminSettings): Promise<number>;
   bench(settings: BenchSettings): Promise<number>;
   copy(settings: CopySettings): Promise<number>;
   doctor(settings: DoctorSettings): Promise<number>;
@@ -55,8 +55,8 @@ export async function runProgram(args: readonly string[], actions: Actions, outp
     start: async (flags) => {
       code = await actions.start(startSettings(await withConfigModule(flags)));
     },
-    client: async (name, words, flags) => {
-      code = await actions.client(clientSettings(name, words, flags));
+    admin: async (name, words, flags) => {
+      code = await actions.admin(adminSettings(name, words, flags));
     },
     bench: async (flags) => {
       code = await actions.bench(benchSettings(flags));

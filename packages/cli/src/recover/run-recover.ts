@@ -14,7 +14,7 @@ import {
 import { nodeHasher } from '@smalti/platform-node';
 import { findRemains, foundFromRemains, type Remains } from '@smalti/raft';
 import { NewNode } from '../data-directory/new-node.ts';
-import { startCommands } from '../data-directory/start-instructions.ts';
+import { startInstructions } from '../data-directory/start-instructions.ts';
 import { SurvivingNode } from '../data-directory/surviving-node.ts';
 import type { NewPlace, RecoverSettings } from '../settings/backup-settings.ts';
 import type { Output } from '../terminal/output.ts';
@@ -152,13 +152,13 @@ function nextSteps(
         'revive the old cluster alongside the new one\n';
   return (
     `${made.data}: created ${id} of the new cluster ${made.cluster}, with the log up to entry ${last.index}\n` +
-    startCommands({ ...made, id, network, keyFile, config, machine, usual }) +
+    startInstructions({ ...made, id, network, keyFile, config, machine, usual }) +
     `${directory}: its data is unchanged, but nodes now refuse to start there\n${warning}`
   );
 }
 
 /** Returns a function that prompts the user on this process's terminal; null if there is no terminal. */
-export function terminal(): Ask {
+export function terminalPrompt(): Ask {
   const { stdin: input, stdout: output } = process;
   if (!(input.isTTY && output.isTTY)) return null;
   return async (question) => {

@@ -4,7 +4,7 @@ import { type ClientTls, splitAddress } from '@smalti/node/internal';
 import type { Failure } from './ask-node.ts';
 
 /** The options for connecting and authenticating. */
-export interface Entrance {
+export interface ConnectOptions {
   readonly password: string | null;
   readonly tls: ClientTls | null;
   readonly timeoutMs: number;
@@ -16,7 +16,7 @@ export function command(...words: readonly string[]): string {
 }
 
 /** Opens a socket. @throws Error whose message starts with `UNREACHABLE`. */
-export function connected(address: string, tls: ClientTls | null, timeoutMs: number): Promise<Socket> {
+export function openSocket(address: string, tls: ClientTls | null, timeoutMs: number): Promise<Socket> {
   const place = splitAddress(address);
   return new Promise((resolve, fail) => {
     const trust = tls === null || tls.ca === null ? {} : { ca: tls.ca };

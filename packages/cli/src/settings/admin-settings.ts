@@ -18,7 +18,7 @@ import { startedNodes } from '../local-cluster/marker.ts';
 import { isWorkName, type WorkCommand, workCommandOf } from './work-command.ts';
 
 /** An operator's command and its arguments. */
-export type ClientCommand = GroupCommand | WorkCommand;
+export type AdminCommand = GroupCommand | WorkCommand;
 
 /** A command on the group and its members. */
 export type GroupCommand =
@@ -36,8 +36,8 @@ export type GroupCommand =
   | { readonly name: 'skip'; readonly index: number; readonly reason: string };
 
 /** The validated settings of an operator's command. */
-export interface ClientSettings {
-  readonly command: ClientCommand;
+export interface AdminSettings {
+  readonly command: AdminCommand;
   /** The HTTP addresses of nodes. `status` and `audit` query all of them; other commands use the first that responds. */
   readonly http: readonly string[];
   /** The ids of the nodes in `http`, if `smalti start` created them. Empty if `--http` was given or `smalti start` has created no nodes. */
@@ -60,18 +60,18 @@ const MAX_TIMEOUT_MS = 300_000;
 const MAX_INDEX = 999_999_999_999_999;
 
 /** @throws UsageError naming the flag or the argument, what was given, and what to do. */
-export function clientSettings(
-  name: ClientCommand['name'],
+export function adminSettings(
+  name: AdminCommand['name'],
   words: readonly string[],
   flags: Flags,
-): ClientSettings {
+): AdminSettings {
   const command = isWorkName(name) ? workCommandOf(name, words, flags) : commandOf(name, words, flags);
   return {
     command,
-    ...clientAccess(flags),
+    ...accessSettings(flags),
     started: flags.http === undefined ? startedNodes().map(({ id }) => id) : [],
     force: take(flags, 'force', checks.flag, false),
-    timeoutMs: clientTimeout(flags),
+    timeoutMs: requestTimeout(flags),
     json: take(flags, 'json', checks.flag, false),
   };
 }
@@ -80,7 +80,7 @@ export function clientSettings(
  * Returns how long to wait for a response.
  * @throws UsageError.
  */
-export function clientTimeout(flags: Flags): number {
+export function requestTimeout(flags: Flags): number {
   return take(flags, 'timeout', checks.duration(1, MAX_TIMEOUT_MS), 10_000);
 }
 
@@ -88,7 +88,7 @@ export function clientTimeout(flags: Flags): number {
  * Returns the nodes to contact, and the credentials for them.
  * @throws UsageError.
  */
-export function clientAccess(flags: Flags): Pick<ClientSettings, 'http' | 'token' | 'password' | 'tls'> {
+export function accessSettings(flags: Flags): Pick<AdminSettings, 'http' | 'token' | 'password' | 'tls'> {
   const started = flags.http === undefined ? startedNodes() : [];
   return {
     http: take(

@@ -11,8 +11,8 @@ import {
   take,
   UsageError,
 } from '@smalti/node/internal';
-import { clientAccess } from './admin-settings.ts';
-import { type OfflineSettings, offlineSettings } from './config-module.ts';
+import { accessSettings } from './admin-settings.ts';
+import { type DataSettings, dataSettings } from './config-module.ts';
 import type { UsualSettings } from './new-node-flags.ts';
 import { restoreTargetOf } from './restore-target.ts';
 
@@ -75,7 +75,7 @@ export interface VerifySettings extends BackupSource {
 }
 
 /** The validated settings of `smalti restore`. */
-export interface RestoreSettings extends OfflineSettings, BackupSource {
+export interface RestoreSettings extends DataSettings, BackupSource {
   readonly data: string;
   readonly id: string;
   /** The address that the new node will listen on; empty for a program without a peer port. */
@@ -98,7 +98,7 @@ export interface NewPlace {
 }
 
 /** The validated settings of `smalti recover`. */
-export interface RecoverSettings extends OfflineSettings {
+export interface RecoverSettings extends DataSettings {
   /** The directory of the surviving node. */
   readonly data: string;
   /** The id of the surviving node. The new node gets the same id. */
@@ -126,7 +126,7 @@ const DEFAULT_BACKUP_TIMEOUT_MS = 60_000;
 export function backupSettings(file: string, flags: Flags): BackupSettings {
   return {
     file: checked('FILE', file, checks.path),
-    ...clientAccess(flags),
+    ...accessSettings(flags),
     fresh: take(flags, 'fresh', checks.flag, false),
     force: take(flags, 'force', checks.flag, false),
     timeoutMs: take(flags, 'timeout', checks.duration(1, MAX_TIMEOUT_MS), DEFAULT_BACKUP_TIMEOUT_MS),
@@ -151,7 +151,7 @@ export function restoreSettings(file: string | undefined, flags: Flags): Restore
     data: required(flags, 'data', checks.path, 'set the data directory of the new node'),
     ...identityOf(flags),
     ...usualOf(flags),
-    ...offlineSettings(flags),
+    ...dataSettings(flags),
     network: take(flags, 'network', checks.networkId, 'smalti'),
     json: take(flags, 'json', checks.flag, false),
   };
@@ -163,7 +163,7 @@ export function recoverSettings(directory: string, flags: Flags): RecoverSetting
   const keyFile = required(flags, 'key-file', checks.path, 'give the path of the file with the group key');
   return {
     data: checked('DIRECTORY', directory, checks.path),
-    ...offlineSettings(flags),
+    ...dataSettings(flags),
     ...usualOf(flags),
     id,
     network: take(flags, 'network', checks.networkId, 'smalti'),
@@ -177,7 +177,7 @@ export function recoverSettings(directory: string, flags: Flags): RecoverSetting
 
 /** Without an argument, the source is the archive in the node's configuration. */
 function backupSource(given: string | undefined, flags: Flags): BackupSource {
-  const archive = given === undefined ? offlineSettings(flags).plugins?.archive : undefined;
+  const archive = given === undefined ? dataSettings(flags).plugins?.archive : undefined;
   const location = given ?? flags.archive;
   if (location === undefined && archive === undefined) {
     throw new UsageError(

@@ -1,9 +1,9 @@
 import { checks, type Flags, take, UsageError } from '@smalti/node/internal';
-import { type ClientSettings, clientAccess, clientTimeout } from './admin-settings.ts';
+import { type AdminSettings, accessSettings, requestTimeout } from './admin-settings.ts';
 
 /** The validated settings of `smalti bench`. Every combination of the values in the list settings is measured. */
 export interface BenchSettings
-  extends Pick<ClientSettings, 'http' | 'password' | 'tls' | 'timeoutMs' | 'json'> {
+  extends Pick<AdminSettings, 'http' | 'password' | 'tls' | 'timeoutMs' | 'json'> {
   /** The Redis addresses of the nodes in `http`, in the same order; null to use the addresses that they report. */
   readonly resp: readonly string[] | null;
   readonly connections: readonly number[];
@@ -24,7 +24,7 @@ const MAX_BYTES = 1024 * 1024 * 1024;
 
 /** @throws UsageError. */
 export function benchSettings(flags: Flags): BenchSettings {
-  const { http: all, password = null, tls = null } = clientAccess(flags);
+  const { http: all, password = null, tls = null } = accessSettings(flags);
   // Benchmark a single node, unless the user names several.
   const http = flags.http === undefined ? all.slice(0, 1) : all;
   const resp = take<readonly string[] | null>(flags, 'resp', checks.redisAddresses, null);
@@ -49,7 +49,7 @@ export function benchSettings(flags: Flags): BenchSettings {
     password,
     tls,
     resp,
-    timeoutMs: clientTimeout(flags),
+    timeoutMs: requestTimeout(flags),
     json: take(flags, 'json', checks.flag, false),
     connections: take(flags, 'connections', numbers(checks.wholeNumber(1, MAX_CONNECTIONS)), [50]),
     sizes,

@@ -1,10 +1,10 @@
 import { unescape as decode } from 'node:querystring';
 import { type ClientTls, checked, checks, type Flags, take, UsageError } from '@smalti/node/internal';
-import { type ClientSettings, clientAccess } from './admin-settings.ts';
+import { type AdminSettings, accessSettings } from './admin-settings.ts';
 
 /** The validated settings of `smalti import` and `smalti export`. */
 export interface CopySettings
-  extends Pick<ClientSettings, 'http' | 'password' | 'tls' | 'timeoutMs' | 'json'> {
+  extends Pick<AdminSettings, 'http' | 'password' | 'tls' | 'timeoutMs' | 'json'> {
   readonly direction: 'import' | 'export';
   readonly redis: {
     readonly address: string;
@@ -36,7 +36,7 @@ export function copySettings(
   given: string,
   flags: Flags,
 ): CopySettings {
-  const { http, password = null, tls = null } = clientAccess(flags);
+  const { http, password = null, tls = null } = accessSettings(flags);
   const { database, ...redis } = checked('URL', given, () => parseUrl(given), true);
   const resp = take<readonly string[]>(flags, 'resp', checks.redisAddresses, []);
   if (resp.length > 1) throw new UsageError('--resp', resp.join(), 'must be the address of one node');

@@ -2,10 +2,10 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import type { StartStage } from '@smalti/node/internal';
 import {
+  type DemoRequest,
   isNodeMessage,
   type NodeMessage,
   type ParentMessage,
-  type Wish,
 } from '../local-cluster/ipc-messages.ts';
 import type { NodePlace } from '../local-cluster/layout.ts';
 
@@ -18,7 +18,7 @@ export interface NodeListener {
   /** The node has a warning for the user. */
   warned(text: string): void;
   /** A user of the node's dashboard has sent a request for `start`. */
-  wished(wish: Wish): void;
+  requested(request: DemoRequest): void;
 }
 
 /** A node in a child process. It stops whenever this process exits, for any reason, because its IPC channel closes. */
@@ -60,7 +60,7 @@ export class ChildNode {
     this.#process.stdin?.on('error', () => {});
     this.#process.on('message', (message) => {
       if (!isNodeMessage(message)) return;
-      if (message.type === 'strike' || message.type === 'write') listener.wished(message);
+      if (message.type === 'strike' || message.type === 'write') listener.requested(message);
       else if (message.type === 'warning') listener.warned(message.text);
       else if (message.type === 'stage') {
         this.stage = message.stage;
@@ -110,7 +110,7 @@ export class ChildNode {
     else this.#process.stdin?.write('\n');
   }
 
-  #receive(message: Exclude<NodeMessage, Wish | { readonly type: 'stage' | 'warning' }>): void {
+  #receive(message: Exclude<NodeMessage, DemoRequest | { readonly type: 'stage' | 'warning' }>): void {
     if (message.type === 'online') {
       this.online = message.online;
       this.cluster = message.cluster;

@@ -1,9 +1,9 @@
 import type { RehearsedNode } from '@smalti/node/internal';
-import type { Wish } from '../local-cluster/ipc-messages.ts';
+import type { DemoRequest } from '../local-cluster/ipc-messages.ts';
 import type { ChildNode } from './child-node.ts';
 
-/** The parts of the cluster that a {@link Rehearsal} needs. */
-export interface RehearsalDeps {
+/** The functions of the supervisor that a {@link FaultInjector} calls. */
+export interface FaultInjectorDeps {
   /** Returns all nodes, except those that the group has removed. */
   nodes(): readonly ChildNode[];
   /** Restarts a node whose process has exited. */
@@ -12,17 +12,17 @@ export interface RehearsalDeps {
 }
 
 /** Injects the faults that dashboard users request, to demonstrate how the other nodes react. */
-export class Rehearsal {
-  readonly #deps: RehearsalDeps;
+export class FaultInjector {
+  readonly #deps: FaultInjectorDeps;
   #writes = false;
 
-  constructor(deps: RehearsalDeps) {
+  constructor(deps: FaultInjectorDeps) {
     this.#deps = deps;
   }
 
-  fulfil(wish: Wish): void {
-    if (wish.type === 'write') this.#writes = wish.isWanted;
-    else this.#injectFault(wish);
+  handle(request: DemoRequest): void {
+    if (request.type === 'write') this.#writes = request.isWanted;
+    else this.#injectFault(request);
     this.share();
   }
 
@@ -41,7 +41,7 @@ export class Rehearsal {
     }
   }
 
-  #injectFault({ node: id, misfortune }: Extract<Wish, { readonly type: 'strike' }>): void {
+  #injectFault({ node: id, misfortune }: Extract<DemoRequest, { readonly type: 'strike' }>): void {
     const node = this.#deps.nodes().find(({ place }) => place.id === id);
     if (node === undefined) return;
     this.#deps.print(`${id}  ${misfortune}  requested from the dashboard`);

@@ -38,6 +38,6 @@ export function nodeCommand(
   if (tls?.optional) args.push('--tls-optional');
   // Once the cluster id is known, pin every node to that id, so that no node bootstraps another cluster.
   if (cluster !== null) return [...program, 'node', ...args, '--cluster', cluster];
-  const founds = place === layout.nodes[0] ? ['--bootstrap'] : [];
-  return [...program, 'node', ...args, ...founds];
+  const bootstrap = place === layout.nodes[0] ? ['--bootstrap'] : [];
+  return [...program, 'node', ...args, ...bootstrap];
 }

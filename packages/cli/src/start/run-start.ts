@@ -4,7 +4,7 @@ import type { Output } from '../terminal/output.ts';
 import { ExitCode } from '../terminal/output.ts';
 import { takeOverSignals } from '../terminal/startup-signals.ts';
 import { prepare } from './prepare.ts';
-import { Cluster } from './supervisor.ts';
+import { Supervisor } from './supervisor.ts';
 
 /**
  * Runs a group on this machine until it is asked to stop. Returns the exit code.
@@ -39,9 +39,9 @@ export async function runStart(
       output.error(`smalti: could not record the cluster id: ${String(error)}\n`);
     });
   };
-  const cluster = new Cluster(layout, { ...settings, machineName }, program, output, known, remember);
-  stop = () => cluster.stop();
-  const code = await cluster.run();
+  const supervisor = new Supervisor(layout, { ...settings, machineName }, program, output, known, remember);
+  stop = () => supervisor.stop();
+  const code = await supervisor.run();
   await release();
   return code;
 }

@@ -6,7 +6,7 @@ import { Bar } from '../terminal/bar.ts';
 import type { Output } from '../terminal/output.ts';
 import { ExitCode } from '../terminal/output.ts';
 import { ChildNode } from './child-node.ts';
-import { Rehearsal } from './fault-injector.ts';
+import { FaultInjector } from './fault-injector.ts';
 import { nodeCommand } from './node-command.ts';
 
 /** How long the nodes may take to stop. This is longer than their own shutdown timeout. */
@@ -19,7 +19,7 @@ const WAITING_REPORT_INTERVAL_MS = 10_000;
 type ClusterSettings = StartSettings & { readonly machineName?: string | undefined };
 
 /** Supervises the nodes of `smalti start`, and prints their status. */
-export class Cluster {
+export class Supervisor {
   readonly #layout: Layout;
   readonly #settings: ClusterSettings;
   readonly #program: readonly string[];
@@ -33,7 +33,7 @@ export class Cluster {
   #stopping = false;
   #stoppedAt = 0;
   #end: (code: number) => void = () => {};
-  readonly #rehearsal = new Rehearsal({
+  readonly #faults = new FaultInjector({
     nodes: () => this.#nodes.filter((node) => !node.removed),
     startAgain: (node) => this.#launch(node.place),
     print: (line) => this.#print(line),
@@ -57,7 +57,7 @@ export class Cluster {
     this.#settings = settings;
     this.#program = program;
     this.#output = output;
-    this.#bar = output.lastLine ? new Bar(output.lastLine) : null;
+    this.#bar = output.statusLine ? new Bar(output.statusLine) : null;
   }
 
   /** Runs until it is asked to stop, or no node is left. Returns the exit code. */
@@ -99,8 +99,8 @@ export class Cluster {
       changed: () => this.#changed(),
       advanced: () => this.#showStage(),
       warned: (text) => this.#output.error(`warning: ${text}\n`),
-      wished: (wish) => {
-        if (!this.#stopping) this.#rehearsal.fulfil(wish);
+      requested: (request) => {
+        if (!this.#stopping) this.#faults.handle(request);
       },
     });
     const before = this.#nodes.findIndex((each) => each.place === place);
@@ -108,7 +108,7 @@ export class Cluster {
     void node.ended.then((reason) => {
       this.#showStage();
       this.#lost(node, reason);
-      this.#rehearsal.share();
+      this.#faults.share();
     });
   }
 
@@ -118,7 +118,7 @@ export class Cluster {
 
   #changed(): void {
     this.#checkNodes();
-    this.#rehearsal.share();
+    this.#faults.share();
   }
 
   /** Updates the status line with the progress of the node that is furthest from being online. */

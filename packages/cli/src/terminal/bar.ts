@@ -1,5 +1,5 @@
 import { barLine, type Stage } from './bar-line.ts';
-import type { LastLine } from './status-line.ts';
+import type { StatusLine } from './status-line.ts';
 
 /** Tasks that finish within this time show no bar. */
 const SOON_MS = 300;
@@ -8,15 +8,15 @@ const MOVE_MS = 100;
 /** The rate is averaged over this many seconds. */
 const RATE_SECONDS = 10;
 
-/** A progress bar in the last line of a terminal. */
+/** A progress bar in the status line of a terminal. */
 export class Bar {
-  readonly #line: LastLine;
+  readonly #line: StatusLine;
   readonly #now: () => number;
   #next: number;
   #what = '';
   #marks: { readonly at: number; readonly done: number }[] = [];
 
-  constructor(line: LastLine, now: () => number = () => performance.now()) {
+  constructor(line: StatusLine, now: () => number = () => performance.now()) {
     this.#line = line;
     this.#now = now;
     this.#next = now() + SOON_MS;

@@ -1,5 +1,5 @@
 import { SmaltiError } from '@smalti/core';
-import type { LastLine } from './status-line.ts';
+import type { StatusLine } from './status-line.ts';
 
 /** The exit codes of the process. */
 export const ExitCode = Object.freeze({
@@ -18,7 +18,7 @@ export interface Output {
   /** Writes whole lines to standard error. */
   error(text: string): void;
   /** The status line of an interactive terminal; undefined if there is none. */
-  readonly lastLine?: LastLine | undefined;
+  readonly statusLine?: StatusLine | undefined;
 }
 
 /**

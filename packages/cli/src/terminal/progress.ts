@@ -1,12 +1,12 @@
 import { Bar } from './bar.ts';
 import type { Stage } from './bar-line.ts';
 import { showBytes } from './format.ts';
-import type { LastLine } from './status-line.ts';
+import type { StatusLine } from './status-line.ts';
 
-/** Progress goes to the terminal's last line if there is one, and to standard error otherwise. */
+/** Progress goes to the terminal's status line if there is one, and to standard error otherwise. */
 interface ProgressOutput {
   error(text: string): void;
-  readonly lastLine?: LastLine | undefined;
+  readonly statusLine?: StatusLine | undefined;
 }
 
 /** Reports the amount that is done, by default in bytes, and the estimated total, which is 0 if it is unknown. `stage` replaces the label. */
@@ -26,9 +26,9 @@ export async function withProgress<T>(
   now: () => number = () => performance.now(),
 ): Promise<T> {
   if (output === null) return await work(() => {});
-  const { lastLine } = output;
-  if (lastLine === undefined) return await work(progressLines(what, output.error, now));
-  const bar = new Bar(lastLine, now);
+  const { statusLine } = output;
+  if (statusLine === undefined) return await work(progressLines(what, output.error, now));
+  const bar = new Bar(statusLine, now);
   try {
     return await work((done, all, stage = what, unit = 'bytes') =>
       bar.show({ what: stage, unit, done, all }),

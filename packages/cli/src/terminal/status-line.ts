@@ -1,7 +1,7 @@
 const CLEAR = '\r\u001b[K';
 
 /** A status line at the bottom of a terminal, which is updated in place. All other output appears above it. */
-export class LastLine {
+export class StatusLine {
   readonly #write: (text: string) => void;
   readonly #columns: () => number;
   #shown = '';
@@ -35,7 +35,7 @@ export class LastLine {
 }
 
 /** Returns true if the stream is an interactive terminal on which a line can be updated in place. */
-export function isWatched(
+export function isInteractive(
   stream: { readonly isTTY?: boolean },
   environment: Readonly<Record<string, string | undefined>>,
 ): boolean {
@@ -47,7 +47,7 @@ export function isWatched(
  * Returns the status line on this process's standard error; undefined if that is not an interactive terminal.
  * @param write writes to standard error, in order with all other output.
  */
-export function lastLineHere(write: (text: string) => void): LastLine | undefined {
+export function openStatusLine(write: (text: string) => void): StatusLine | undefined {
   const { stderr, env } = process;
-  return isWatched(stderr, env) ? new LastLine(write, () => stderr.columns) : undefined;
+  return isInteractive(stderr, env) ? new StatusLine(write, () => stderr.columns) : undefined;
 }

@@ -2,20 +2,20 @@ import { fstatSync } from 'node:fs';
 import { type LogOutput, standardOutput } from './log-output.ts';
 import type { Output } from './output.ts';
 import { ExitCode } from './output.ts';
-import { lastLineHere } from './status-line.ts';
+import { openStatusLine } from './status-line.ts';
 
 /** Returns standard output and standard error for a command that fails if its result cannot be written. */
 export function standardStreams(): Output {
   const { stdout, stderr } = process;
-  const lastLine = lastLineHere((text) => stderr.write(text));
+  const statusLine = openStatusLine((text) => stderr.write(text));
   const write = (stream: NodeJS.WriteStream, text: string): void => {
-    if (lastLine === undefined) stream.write(text);
-    else lastLine.above(() => stream.write(text));
+    if (statusLine === undefined) stream.write(text);
+    else statusLine.above(() => stream.write(text));
   };
   const output: Output = {
     out: (text) => write(stdout, text),
     error: (text) => write(stderr, text),
-    lastLine,
+    statusLine,
   };
   process.stderr.on('error', () => {});
   process.stdout.on('error', ({ code }: NodeJS.ErrnoException) => {
@@ -28,20 +28,20 @@ export function standardStreams(): Output {
 }
 
 /** Returns standard output and standard error for a process that must keep running even if its output cannot be written. */
-export function lastingOutput(): Output {
-  const error = lasting(2);
+export function bufferedStreams(): Output {
+  const error = buffered(2);
   // If both streams go to one file, they share a buffer so that the lines stay in order.
-  const out = isSameFile() ? error : lasting(1);
-  const lastLine = lastLineHere((text) => error.write(text));
-  if (lastLine === undefined) return { out: (text) => out.write(text), error: (text) => error.write(text) };
+  const out = isSameFile() ? error : buffered(1);
+  const statusLine = openStatusLine((text) => error.write(text));
+  if (statusLine === undefined) return { out: (text) => out.write(text), error: (text) => error.write(text) };
   return {
-    out: (text) => lastLine.above(() => out.write(text)),
-    error: (text) => lastLine.above(() => error.write(text)),
-    lastLine,
+    out: (text) => statusLine.above(() => out.write(text)),
+    error: (text) => statusLine.above(() => error.write(text)),
+    statusLine,
   };
 }
 
-function lasting(descriptor: 1 | 2): LogOutput {
+function buffered(descriptor: 1 | 2): LogOutput {
   const output: LogOutput = standardOutput(descriptor, (count, because) => {
     output.write(`smalti: ${count} lines of output were dropped (${because})\n`);
   });

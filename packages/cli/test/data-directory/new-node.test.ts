@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { forNodeUser } from '../../src/data-directory/directory-owner.ts';
-import { startCommands } from '../../src/data-directory/start-instructions.ts';
+import { startInstructions } from '../../src/data-directory/start-instructions.ts';
 import { restoreSettings } from '../../src/settings/backup-settings.ts';
 import { newNodeFlags } from '../../src/settings/new-node-flags.ts';
 
@@ -26,7 +26,7 @@ describe('the settings of a restored node', () => {
   it('ignore the environment if the command is complete, and the output warns of the difference', async () => {
     const settings = restoreSettings('a.backup', await newNodeFlags('a.backup', FLAGS, environment));
     expect(settings.network).toBe('smalti');
-    expect(startCommands({ ...settings, cluster: 'new' })).toMatch(/^warning: .*its settings name shop/);
+    expect(startInstructions({ ...settings, cluster: 'new' })).toMatch(/^warning: .*its settings name shop/);
   });
 });
 
@@ -35,7 +35,7 @@ describe('the printed commands', () => {
     const config = join(dir, 'node.json');
     writeFileSync(config, JSON.stringify({ ...FLAGS, ...values }));
     const settings = restoreSettings('/backups', await newNodeFlags('/backups', { config }, {}));
-    return startCommands({ ...settings, cluster: 'new', fromArchive: '/backups' });
+    return startInstructions({ ...settings, cluster: 'new', fromArchive: '/backups' });
   }
 
   it('come with the new value of --cluster, whether or not the old one is known', async () => {

@@ -1,6 +1,6 @@
 import { type KvCommand, KvMachine } from '@smalti/keyspace';
 import { expect, it, vi } from 'vitest';
-import { SteadyWrites } from '../../src/node/demo-load.ts';
+import { DemoLoad } from '../../src/node/demo-load.ts';
 
 it('the demo load writes only expiring keys, under a prefix of its own', () => {
   vi.useFakeTimers();
@@ -12,7 +12,7 @@ it('the demo load writes only expiring keys, under a prefix of its own', () => {
       done();
     },
   };
-  const load = new SteadyWrites({ group, machine } as never);
+  const load = new DemoLoad({ group, machine } as never);
   load.write(true);
   vi.advanceTimersByTime(100);
   load.write(false);

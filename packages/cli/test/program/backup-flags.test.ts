@@ -49,7 +49,7 @@ async function run(...args: string[]): Promise<Ran> {
     {
       node: other,
       start: other,
-      client: other,
+      admin: other,
       bench: other,
       copy: other,
       doctor: other,

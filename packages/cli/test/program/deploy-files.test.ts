@@ -36,7 +36,7 @@ async function settingsOf(words: readonly string[]): Promise<NodeSettings> {
   };
   const others = {
     start: never,
-    client: never,
+    admin: never,
     backup: never,
     verify: never,
     restore: never,

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { ProcessSettings, StartSettings } from '@smalti/node/internal';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { runProgram } from '../../src/program/program.ts';
-import type { ClientSettings } from '../../src/settings/admin-settings.ts';
+import type { AdminSettings } from '../../src/settings/admin-settings.ts';
 
 let dir: string;
 
@@ -52,7 +52,7 @@ interface Ran {
   readonly error: string;
   readonly node: ProcessSettings | null;
   readonly start: StartSettings | null;
-  readonly client: ClientSettings | null;
+  readonly admin: AdminSettings | null;
   readonly keys: number;
 }
 
@@ -60,7 +60,7 @@ async function run(...args: string[]): Promise<Ran> {
   let error = '';
   let node: ProcessSettings | null = null;
   let start: StartSettings | null = null;
-  let client: ClientSettings | null = null;
+  let admin: AdminSettings | null = null;
   let keys = 0;
   const code = await runProgram(
     args,
@@ -74,8 +74,8 @@ async function run(...args: string[]): Promise<Ran> {
         start = settings;
         return 0;
       },
-      client: async (settings) => {
-        client = settings;
+      admin: async (settings) => {
+        admin = settings;
         return 0;
       },
       backup: async () => 0,
@@ -88,7 +88,7 @@ async function run(...args: string[]): Promise<Ran> {
     },
     { out: () => {}, error: (text) => (error += text) },
   );
-  return { code, error, node, start, client, keys };
+  return { code, error, node, start, admin, keys };
 }
 
 /** Returns valid node flags, with one of them changed or, if `value` is undefined, omitted. */
@@ -326,8 +326,8 @@ describe('values as users type them', () => {
     expect(await peersWith('n1=9001')).toEqual(['n1']);
   });
 
-  it('reach a client command', async () => {
-    const { client } = await run(
+  it('reach an admin command', async () => {
+    const { admin } = await run(
       'status',
       '--http',
       'http://a:8001/',
@@ -336,15 +336,15 @@ describe('values as users type them', () => {
       '--timeout',
       '2s',
     );
-    expect(client).toMatchObject({
+    expect(admin).toMatchObject({
       http: ['a:8001', '127.0.0.1:8002', 'b:8003'],
       timeoutMs: 2000,
       tls: null,
     });
   });
 
-  it('make a client command use TLS for an https URL', async () => {
-    expect((await run('status', '--http', 'https://a')).client).toMatchObject({
+  it('make an admin command use TLS for an https URL', async () => {
+    expect((await run('status', '--http', 'https://a')).admin).toMatchObject({
       http: ['a:443'],
       tls: { ca: null },
     });
@@ -413,18 +413,18 @@ describe('admin commands', () => {
       { name: 'add', id: 'n4', incarnation, address: '10.0.0.4:9001', preference: 'reluctant' },
     ],
   ])('accept %j', async (args, command) => {
-    const { code, error, client } = await run(...args, '--http', '127.0.0.1:1,127.0.0.1:2', '--json');
+    const { code, error, admin } = await run(...args, '--http', '127.0.0.1:1,127.0.0.1:2', '--json');
     expect({ code, error }).toEqual({ code: 0, error: '' });
     const http = ['127.0.0.1:1', '127.0.0.1:2'];
-    expect(client).toMatchObject({ command, http, json: true, force: false, timeoutMs: 10_000, token: null });
+    expect(admin).toMatchObject({ command, http, json: true, force: false, timeoutMs: 10_000, token: null });
   });
 
   it('read a token from a private source or from the command line', async () => {
     const file = join(dir, 'good.token');
-    expect((await run('transfer', '--token-file', file)).client?.token).toBe('t'.repeat(20));
-    expect((await run('transfer', '--token', 'x')).client?.token).toBe('x');
+    expect((await run('transfer', '--token-file', file)).admin?.token).toBe('t'.repeat(20));
+    expect((await run('transfer', '--token', 'x')).admin?.token).toBe('x');
     vi.stubEnv('SMALTI_TOKEN', 'e'.repeat(20));
-    expect((await run('transfer')).client?.token).toBe('e'.repeat(20));
+    expect((await run('transfer')).admin?.token).toBe('e'.repeat(20));
   });
 
   it.each([
@@ -445,8 +445,8 @@ describe('admin commands', () => {
     [['transfer', '--token', 'x', '--token-file', 'y'], /--token: cannot be given with --token-file/],
     [['transfer', '--token-file', '/nowhere/token'], /--token-file "\/nowhere\/token": cannot be read/],
   ])('refuse %j', async (args, rule) => {
-    const { code, error, client } = await run(...args);
-    expect({ code, client }).toEqual({ code: 2, client: null });
+    const { code, error, admin } = await run(...args);
+    expect({ code, admin }).toEqual({ code: 2, admin: null });
     expect(error).toMatch(rule);
     expect(error.match(/\n/g)).toHaveLength(1);
   });

@@ -106,7 +106,7 @@ describe('a command-line argument', () => {
   const actions: Actions = {
     node: none,
     start: none,
-    client: none,
+    admin: none,
     backup: none,
     verify: none,
     restore: none,
@@ -155,11 +155,11 @@ describe('a command-line argument', () => {
 
   it('is accepted as a token, whatever line ending it was copied with', async () => {
     let token: string | null = null;
-    const client: Actions['client'] = async (settings) => {
+    const admin: Actions['admin'] = async (settings) => {
       ({ token } = settings);
       return 0;
     };
-    await runProgram(['transfer', '--token', 'secret\r\n'], { ...actions, client }, { out() {}, error() {} });
+    await runProgram(['transfer', '--token', 'secret\r\n'], { ...actions, admin }, { out() {}, error() {} });
     expect(token).toBe('secret');
   });
 });

@@ -1,7 +1,7 @@
 import { beforeEach, expect, it } from 'vitest';
 import type { ParentMessage } from '../../src/local-cluster/ipc-messages.ts';
 import type { ChildNode } from '../../src/start/child-node.ts';
-import { Rehearsal } from '../../src/start/fault-injector.ts';
+import { FaultInjector } from '../../src/start/fault-injector.ts';
 
 /** A stand-in for a node's process, which records the actions taken on the node. */
 class FakeNode {
@@ -32,10 +32,10 @@ class FakeNode {
 }
 
 let nodes: FakeNode[];
-let rehearsal: Rehearsal;
+let faults: FaultInjector;
 
 const strike = (node: string, misfortune: 'kill' | 'pause' | 'cut-off' | 'heal') =>
-  rehearsal.fulfil({ type: 'strike', node, misfortune });
+  faults.handle({ type: 'strike', node, misfortune });
 const states = () => {
   const told = nodes[2]?.told.findLast((message) => message.type === 'rehearsal');
   return told?.type === 'rehearsal' ? told.view.nodes.map(({ state }) => state) : [];
@@ -48,7 +48,7 @@ const writers = () =>
 
 beforeEach(() => {
   nodes = ['n1', 'n2', 'n3'].map((id) => new FakeNode(id));
-  rehearsal = new Rehearsal({
+  faults = new FaultInjector({
     nodes: () => nodes as unknown as readonly ChildNode[],
     startAgain: ({ place }) => {
       nodes = nodes.map((node) => (node.place.id === place.id ? new FakeNode(place.id) : node));
@@ -72,12 +72,12 @@ it('injects the requested faults, undoes them, and broadcasts the state of the n
 });
 
 it('keeps one node writing at a time, whichever node has a fault', () => {
-  rehearsal.fulfil({ type: 'write', isWanted: true });
+  faults.handle({ type: 'write', isWanted: true });
   expect(writers()).toEqual(['n1']);
   strike('n1', 'pause');
   expect(writers()).toEqual(['n2']);
   strike('n1', 'heal');
   expect(writers()).toEqual(['n1']);
-  rehearsal.fulfil({ type: 'write', isWanted: false });
+  faults.handle({ type: 'write', isWanted: false });
   expect(writers()).toEqual([]);
 });

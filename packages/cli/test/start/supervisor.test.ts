@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { layoutOf } from '../../src/local-cluster/layout.ts';
 import { ChildNode } from '../../src/start/child-node.ts';
-import { Cluster } from '../../src/start/supervisor.ts';
+import { Supervisor } from '../../src/start/supervisor.ts';
 
 it('treats a forwarded Ctrl-C as the same request, and kills the nodes on a later one', async () => {
   const data = mkdtempSync(join(tmpdir(), 'smalti-cluster-'));
@@ -15,15 +15,15 @@ it('treats a forwarded Ctrl-C as the same request, and kills the nodes on a late
   const settings = { nodes: 1, basePort: 7_000, data, fresh: false, logLevel: 'info' } as const;
   const program = [process.execPath, '--eval', 'setTimeout(() => {}, 30_000)', '--'];
   const output = { out() {}, error() {} };
-  const cluster = new Cluster(layoutOf(data, 1, 7_000), settings, program, output, null, () => {});
+  const supervisor = new Supervisor(layoutOf(data, 1, 7_000), settings, program, output, null, () => {});
   const kill = vi.spyOn(ChildNode.prototype, 'kill');
   const now = vi.spyOn(performance, 'now').mockReturnValue(1_000);
-  const ended = cluster.run();
-  cluster.stop();
-  cluster.stop();
+  const ended = supervisor.run();
+  supervisor.stop();
+  supervisor.stop();
   expect(kill.mock.calls).toEqual([['SIGINT']]);
   now.mockReturnValue(2_000);
-  cluster.stop();
+  supervisor.stop();
   expect(kill.mock.calls).toEqual([['SIGINT'], ['SIGKILL']]);
   expect(await ended).toBe(0);
 });
@@ -36,10 +36,10 @@ it('prints the warning of a node', async () => {
   const lines: string[] = [];
   const error = (line: string): void => {
     lines.push(line);
-    cluster.stop();
+    supervisor.stop();
   };
   const program = [process.execPath, '--eval', script, '--'];
-  const cluster = new Cluster(
+  const supervisor = new Supervisor(
     layoutOf(data, 1, 7_000),
     settings,
     program,
@@ -47,6 +47,6 @@ it('prints the warning of a node', async () => {
     null,
     () => {},
   );
-  await cluster.run();
+  await supervisor.run();
   expect(lines).toEqual(['warning: it has backups\n']);
 });

@@ -65,9 +65,9 @@ describe('a node without signals', () => {
   /** After a pause, this program reports whether the file `resumed` existed when its event loop continued. */
   const program = `
     import { existsSync } from 'node:fs';
-    import { IpcRehearsal } from '${source}';
+    import { DemoMode } from '${source}';
     process.on('message', () => process.send({ type: 'waiting', why: 'pausing' }));
-    new IpcRehearsal({ machine: { signature: 'none' } }).listen();
+    new DemoMode({ machine: { signature: 'none' } }).listen();
     process.on('message', () => process.connected && process.send({ type: 'waiting', why: 'resumed: ' + existsSync(process.argv[1]) }, () => {}));
     process.on('disconnect', () => process.exit(0));`;
 
@@ -75,7 +75,7 @@ describe('a node without signals', () => {
     const place = layoutOf(data, 1, 7_000).nodes[0] as NodePlace;
     const command = [process.execPath, '--input-type=module', '--eval', program, join(data, 'resumed')];
     const node = onWindows(
-      () => new ChildNode(place, command, { changed() {}, advanced() {}, warned() {}, wished() {} }),
+      () => new ChildNode(place, command, { changed() {}, advanced() {}, warned() {}, requested() {} }),
     );
     const kill = vi.spyOn(node, 'kill');
     // Pausing twice must not require resuming twice.

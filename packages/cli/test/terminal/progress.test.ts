@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { barLine } from '../../src/terminal/bar-line.ts';
 import { showBytes, showTime } from '../../src/terminal/format.ts';
 import { withProgress } from '../../src/terminal/progress.ts';
-import { isWatched, LastLine } from '../../src/terminal/status-line.ts';
+import { isInteractive, StatusLine } from '../../src/terminal/status-line.ts';
 
 const MIB = 1024 * 1024;
 
@@ -57,9 +57,9 @@ describe('withProgress', () => {
   function world() {
     const seen = { now: 0, written: '' };
     const write = (text: string) => (seen.written += text);
-    const lastLine = new LastLine(write, () => 60);
-    const error = (text: string): void => lastLine.above(() => write(text));
-    return { seen, output: { error, lastLine }, now: () => seen.now };
+    const statusLine = new StatusLine(write, () => 60);
+    const error = (text: string): void => statusLine.above(() => write(text));
+    return { seen, output: { error, statusLine }, now: () => seen.now };
   }
 
   it('shows a bar below all lines, and removes it at the end', async () => {
@@ -117,9 +117,9 @@ describe('withProgress', () => {
 
   it('treats the output as a terminal only if a line can be redrawn', () => {
     const tty = { isTTY: true };
-    expect(isWatched(tty, { TERM: 'xterm' })).toBe(true);
-    expect(isWatched({}, {})).toBe(false);
+    expect(isInteractive(tty, { TERM: 'xterm' })).toBe(true);
+    expect(isInteractive({}, {})).toBe(false);
     for (const environment of [{ CI: 'true' }, { NO_COLOR: '1' }, { TERM: 'dumb' }])
-      expect(isWatched(tty, environment)).toBe(false);
+      expect(isInteractive(tty, environment)).toBe(false);
   });
 });

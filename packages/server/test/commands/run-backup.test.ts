@@ -172,7 +172,7 @@ describe('smalti backup', () => {
     checkpoints.taking = () => new Promise((resolve) => (finish = resolve));
     // Five polls together last longer than the client's timeout for a node that does not respond.
     const show = (line: string): void => void (lines.push(line) === 5 && finish());
-    const output = { out: () => {}, error: () => {}, lastLine: { width: 100, show } as never };
+    const output = { out: () => {}, error: () => {}, statusLine: { width: 100, show } as never };
     const settings = { file, http: [here], token, fresh: false, force: false, timeoutMs: 1, json: false };
     expect(await runBackup(settings, output)).toBe(0);
     expect(lines[0]).toMatch(/^checkpoint on .*\[#+-+\] +50 %/);

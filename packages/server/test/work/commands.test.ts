@@ -1,6 +1,6 @@
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { type Actions, runClient, runProgram } from '@smalti/cli/internal';
+import { type Actions, runAdmin, runProgram } from '@smalti/cli/internal';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { ADMIN_TOKEN, stored, WorkFixture } from '../support/work-fixture.ts';
 
@@ -14,7 +14,7 @@ afterEach(() => work[Symbol.asyncDispose]());
 async function smalti(...args: string[]) {
   let [out, error] = ['', ''];
   const output = { out: (text: string) => (out += text), error: (text: string) => (error += text) };
-  const actions: Pick<Actions, 'client'> = { client: (settings) => runClient(settings, output) };
+  const actions: Pick<Actions, 'admin'> = { admin: (settings) => runAdmin(settings, output) };
   const code = await runProgram(
     [...args, '--http', work.address, ...(args[0] === 'status' ? [] : ['--token', ADMIN_TOKEN])],
     actions as Actions,

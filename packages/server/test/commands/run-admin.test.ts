@@ -1,5 +1,5 @@
 import { type AddressInfo, createServer, type Server } from 'node:net';
-import { type ClientCommand, type ClientSettings, runClient } from '@smalti/cli/internal';
+import { type AdminCommand, type AdminSettings, runAdmin } from '@smalti/cli/internal';
 import { freePort } from '@smalti/config/free-port';
 import { SmaltiError, silentLogger } from '@smalti/core';
 import { ARCHIVE_REPORT, type ArchiveStatus, archiveReport } from '@smalti/node/internal';
@@ -50,18 +50,18 @@ async function foreign(answer: string): Promise<string> {
   return `127.0.0.1:${(other.address() as AddressInfo).port}`;
 }
 
-async function run(command: ClientCommand, changes: Partial<ClientSettings> = {}) {
+async function run(command: AdminCommand, changes: Partial<AdminSettings> = {}) {
   let out = '';
   let error = '';
   const settings = { command, http: [here], token, force: false, timeoutMs: 10_000, json: false, ...changes };
-  const code = await runClient(settings, {
+  const code = await runAdmin(settings, {
     out: (text) => (out += text),
     error: (text) => (error += text),
   });
   return { code, out, error };
 }
 
-const REMOVE: ClientCommand = { name: 'remove', nodes: ['n2'] };
+const REMOVE: AdminCommand = { name: 'remove', nodes: ['n2'] };
 
 describe('smalti status on the backups', () => {
   const FAILING = { ageMs: 720_000, error: '403 \u001b[2J\nDenied', warnings: ['a second \u009b writer'] };
@@ -69,7 +69,7 @@ describe('smalti status on the backups', () => {
     'backups to s3://b/p FAIL, and the last good backup is 12 min old: 403 \\u001b[2J\\nDenied',
     'backup warning: a second \\u009b writer',
   ];
-  const lines = async (changes?: Partial<ClientSettings>) => {
+  const lines = async (changes?: Partial<AdminSettings>) => {
     const { code, out } = await run({ name: 'status' }, changes);
     expect(code).toBe(0);
     return out.split('\n').filter((line) => /^[a-z ]*backup/.test(line));
@@ -309,7 +309,7 @@ describe('an admin operation', () => {
     expect(out.split('\n').slice(0, 2)).toEqual(lines);
   });
 
-  it.each<[ClientCommand, unknown]>([
+  it.each<[AdminCommand, unknown]>([
     [{ name: 'promote', nodes: ['n2', 'n3'] }, [{ type: 'promote' }, { type: 'promote', node: 'n3' }]],
     [{ name: 'demote', nodes: ['n2'] }, [{ type: 'demote', node: 'n2' }]],
     [{ name: 'transfer', to: 'n2' }, 'transfer'],

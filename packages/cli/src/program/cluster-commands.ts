@@ -1,21 +1,21 @@
 import { checks, type Flags } from '@smalti/node/internal';
 import type { Command } from 'commander';
-import type { ClientCommand } from '../settings/admin-settings.ts';
+import type { AdminCommand } from '../settings/admin-settings.ts';
 import { DEFAULT_JOB_LIMIT, DEFAULT_LIST_LIMIT } from '../settings/work-command.ts';
 
-type Run = (name: ClientCommand['name'], words: readonly string[], flags: Flags) => Promise<void>;
+type Run = (name: AdminCommand['name'], words: readonly string[], flags: Flags) => Promise<void>;
 
 /** Adds the commands that talk to a running group over HTTP. */
-export function addClientCommands(program: Command, run: Run): void {
-  const define = (name: ClientCommand['name'], usage: string, text: string): Command => {
+export function addAdminCommands(program: Command, run: Run): void {
+  const define = (name: AdminCommand['name'], usage: string, text: string): Command => {
     const command = reaching(program.command(`${name}${usage}`).description(text));
     return command.action(() => run(name, command.args, command.opts()));
   };
-  const change = (name: ClientCommand['name'], usage: string, text: string): Command =>
+  const change = (name: AdminCommand['name'], usage: string, text: string): Command =>
     define(name, usage, text)
       .option('--token-file <file>', 'file with the admin token (default: SMALTI_TOKEN)')
       .option('--token <token>', 'the admin token itself; other users on this machine can see it');
-  const forced = (name: ClientCommand['name'], usage: string, text: string): Command =>
+  const forced = (name: AdminCommand['name'], usage: string, text: string): Command =>
     change(name, usage, text).option('--force', 'make the change even if the group may lose its quorum');
 
   define(
@@ -53,7 +53,7 @@ export function addClientCommands(program: Command, run: Run): void {
   // These commands accept the admin token, because listings can need it: a node that has no password requires the token if the request
   // addresses the node by a DNS name.
   const list = (
-    name: ClientCommand['name'],
+    name: AdminCommand['name'],
     usage: string,
     text: string,
     limit = DEFAULT_LIST_LIMIT,
