@@ -1,7 +1,7 @@
 import { Simulation } from '@smalti/simulator';
 import { MemoryArchive } from '@smalti/storage-memory';
 import { describe, expect, it } from 'vitest';
-import { expiredObjects } from '../src/archive/retention.ts';
+import { expiredObjects } from '../src/history/retention.ts';
 import { ArchiveClient, ArchiveUploader, listCheckpoints, type Retention } from '../src/index.ts';
 import { cut, hasher, header, items, partsIn } from './support.ts';
 

@@ -14,7 +14,7 @@ import {
   type PartName,
   toHex,
 } from '@smalti/core';
-import { decodeManifest, encodeManifest } from '../format.ts';
+import { decodeManifest, encodeManifest } from '../file/format.ts';
 import type { ArchiveClient } from './archive-client.ts';
 import { type ArchivedCheckpoint, manifestKey } from './layout.ts';
 

@@ -1,8 +1,8 @@
 import { type ArchivedParts, isNameOf, type PartName, type PartRead } from '@smalti/core';
 import { type ArchiveClient, forEachConcurrently } from './archive-client.ts';
+import { type PartPlace, PartTable } from './chunk-table.ts';
 import { type Generation, type GenerationName, indexKey, packKey } from './layout.ts';
 import { decodeIndex, type IndexEntry, MAX_OBJECT_BYTES } from './objects.ts';
-import { type PartPlace, PartTable } from './part-table.ts';
 
 /** Chunks that are at most this far apart are fetched with one request, because a request costs more than the bytes between them. */
 const MAX_GAP_BYTES = 64 * 1024;

@@ -1,6 +1,6 @@
 import { type Bug, foundBy } from '@smalti/simulation/bug';
 
-const UPLOADER = 'packages/backup/src/archive/archive-uploader.ts';
+const UPLOADER = 'packages/backup/src/upload/archive-uploader.ts';
 /** An uploader without a log leaves newer checkpoints alone, which would hide some bugs. One whose log confirms them adopts them. */
 const ADOPTS_NEWER_CLAIMS = { 'ahead-claims': '[]' };
 

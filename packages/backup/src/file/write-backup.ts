@@ -1,5 +1,5 @@
+import { type ArchiveContent, reachedParts, requireAgreed } from '../checkpoint/reachable-chunks.ts';
 import { encodeEnd, encodeMagic, encodeManifest, recordHead } from './format.ts';
-import { type ArchiveContent, reachedParts, requireAgreed } from './reached-parts.ts';
 import { Seal } from './seal.ts';
 
 /** The approximate size of each yielded piece, in bytes. */

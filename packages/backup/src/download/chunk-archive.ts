@@ -1,8 +1,8 @@
 import type { PartArchive } from '@smalti/core';
-import type { ArchiveClient } from './archive-client.ts';
-import { listGenerations } from './layout.ts';
-import { readManifestObject } from './objects.ts';
-import { PackSet } from './pack-set.ts';
+import type { ArchiveClient } from '../archive/archive-client.ts';
+import { listGenerations } from '../archive/layout.ts';
+import { readManifestObject } from '../archive/objects.ts';
+import { PackSet } from '../archive/pack-set.ts';
 
 /** Returns an archive as a source of checkpoint chunks, for `StateSync.withArchive`. */
 export function partArchive(client: ArchiveClient): PartArchive {

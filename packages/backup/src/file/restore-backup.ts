@@ -7,9 +7,9 @@ import type {
   SnapshotStore,
   StoreCallback,
 } from '@smalti/core';
-import { ArchiveReader } from './archive-reader.ts';
-import type { ByteSource, ReadOptions } from './source.ts';
-import { verifyArchive } from './verify-archive.ts';
+import { ArchiveReader } from './backup-reader.ts';
+import type { ByteSource, ReadOptions } from './byte-source.ts';
+import { verifyArchive } from './verify-backup.ts';
 
 /** The approximate total size of the chunks in one write to the store. */
 const BATCH_BYTES = 1024 * 1024;

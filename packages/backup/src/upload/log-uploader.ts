@@ -6,9 +6,8 @@ import {
   type Manifest,
   SmaltiError,
 } from '@smalti/core';
-import type { ArchiveClient } from './archive-client.ts';
-import { byIndex } from './claims.ts';
-import { type ArchivedCheckpoint, listGenerations, manifestKey } from './layout.ts';
+import type { ArchiveClient } from '../archive/archive-client.ts';
+import { type ArchivedCheckpoint, listGenerations, manifestKey } from '../archive/layout.ts';
 import {
   checkpointsOn,
   endsOf,
@@ -18,8 +17,9 @@ import {
   type Segment,
   segmentKey,
   shortName,
-} from './log-layout.ts';
-import { encodeSegment, endsSegment, SEGMENT_BYTES, segmentIdOf } from './segment.ts';
+} from '../archive/log-layout.ts';
+import { encodeSegment, endsSegment, SEGMENT_BYTES, segmentIdOf } from '../archive/segment.ts';
+import { byIndex } from '../history/claims.ts';
 
 /** The replica whose log a {@link LogUploader} archives. */
 export interface LogSource {

@@ -1,4 +1,4 @@
-import type { ByteSource } from './source.ts';
+import type { ByteSource } from './byte-source.ts';
 
 /** Buffers ahead of the read position, for mostly sequential readers. */
 export class Window {

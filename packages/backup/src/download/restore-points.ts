@@ -1,5 +1,9 @@
 import { type ClusterId, type Entry, EntryKind, SmaltiError } from '@smalti/core';
-import { type ArchiveClient, forEachConcurrently } from './archive-client.ts';
+import { type ArchiveClient, forEachConcurrently } from '../archive/archive-client.ts';
+import { type ArchivedCheckpoint, listCheckpoints, totalBytes } from '../archive/layout.ts';
+import { checkpointsOn, endsOf, type Path, type Segment, shortName } from '../archive/log-layout.ts';
+import { readManifestObject } from '../archive/objects.ts';
+import { readSegment } from '../archive/segment.ts';
 import {
   byIndex,
   type Claim,
@@ -9,13 +13,9 @@ import {
   Lineage,
   type LogPoint,
   listCluster,
-} from './claims.ts';
-import { type ArchivedCheckpoint, listCheckpoints, totalBytes } from './layout.ts';
-import { checkpointsOn, endsOf, type Path, type Segment, shortName } from './log-layout.ts';
-import { readManifestObject } from './objects.ts';
-import { isDrop } from './retention.ts';
-import { readSegment } from './segment.ts';
-import { Timeline } from './timeline.ts';
+} from '../history/claims.ts';
+import { isDrop } from '../history/retention.ts';
+import { Timeline } from '../history/timeline.ts';
 
 /** How many segments are fetched at once. */
 const SEGMENTS_PER_BATCH = 8;

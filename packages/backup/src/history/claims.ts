@@ -3,10 +3,9 @@
  * several histories, which only their content tells apart.
  */
 import type { ClusterId } from '@smalti/core';
-import type { ArchiveClient } from './archive-client.ts';
-import { type Comparison, compareAcrossGaps, compareOverlaps } from './comparisons.ts';
-import { type HistoryRecord, readRecords } from './history-record.ts';
-import { type ArchivedCheckpoint, type Generation, listGenerations } from './layout.ts';
+import type { ArchiveClient } from '../archive/archive-client.ts';
+import { type HistoryRecord, readRecords } from '../archive/history-record.ts';
+import { type ArchivedCheckpoint, type Generation, listGenerations } from '../archive/layout.ts';
 import {
   checkpointsOn,
   endsOf,
@@ -15,7 +14,8 @@ import {
   pathsOf,
   type Segment,
   shortName,
-} from './log-layout.ts';
+} from '../archive/log-layout.ts';
+import { type Comparison, compareAcrossGaps, compareOverlaps } from './comparisons.ts';
 
 /** A position in a log, and its group time. */
 export interface LogPoint {

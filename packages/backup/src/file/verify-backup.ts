@@ -9,11 +9,11 @@ import {
   sameCursor,
   verifyCheckpoint,
 } from '@smalti/core';
-import { ArchiveReader } from './archive-reader.ts';
+import { ArchiveReader } from './backup-reader.ts';
+import type { ByteSource, ReadOptions } from './byte-source.ts';
+import { PartPlaces } from './chunk-offsets.ts';
 import { damagedArchive } from './damage.ts';
 import { lengthIn, MAX_RECORD_BYTES, RECORD_HEAD } from './format.ts';
-import { PartPlaces } from './part-places.ts';
-import type { ByteSource, ReadOptions } from './source.ts';
 import { Window } from './window.ts';
 
 /** The result of verifying an archive. */

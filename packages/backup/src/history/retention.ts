@@ -1,5 +1,11 @@
-import { type ArchivedCheckpoint, type Generation, manifestKey, numberOf, totalBytes } from './layout.ts';
-import type { Segment } from './log-layout.ts';
+import {
+  type ArchivedCheckpoint,
+  type Generation,
+  manifestKey,
+  numberOf,
+  totalBytes,
+} from '../archive/layout.ts';
+import type { Segment } from '../archive/log-layout.ts';
 
 export const DAY_MS = 86_400_000;
 /** After a jump of time, ages are frozen for this long. */

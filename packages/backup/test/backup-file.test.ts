@@ -1,9 +1,9 @@
 import { type PartName, SmaltiError } from '@smalti/core';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { encodeEnd, encodeMagic, encodeManifest, recordHead } from '../src/format.ts';
+import { encodeEnd, encodeMagic, encodeManifest, recordHead } from '../src/file/format.ts';
+import { Seal } from '../src/file/seal.ts';
 import { ArchiveReader, verifyArchive, writeArchive } from '../src/index.ts';
-import { Seal } from '../src/seal.ts';
 import { archiveOf, type Checkpoint, cut, hasher, header, items, partsIn, sourceOf } from './support.ts';
 
 const STATE = cut({ birth: items(1, 'b'), machine: items(60), sessions: [] });

@@ -1,9 +1,9 @@
 import { type CheckpointRoot, DamagedPart, type PartName, PartPlan, SmaltiError } from '@smalti/core';
-import { fillTarget, type Target } from '../restore-archive.ts';
-import { type ArchiveClient, forEachConcurrently } from './archive-client.ts';
-import { type ArchivedCheckpoint, listGenerations, packKey } from './layout.ts';
-import { readManifestObject } from './objects.ts';
-import { PackSet } from './pack-set.ts';
+import { type ArchiveClient, forEachConcurrently } from '../archive/archive-client.ts';
+import { type ArchivedCheckpoint, listGenerations, packKey } from '../archive/layout.ts';
+import { readManifestObject } from '../archive/objects.ts';
+import { PackSet } from '../archive/pack-set.ts';
+import { fillTarget, type Target } from '../file/restore-backup.ts';
 
 /** The approximate total size of the chunks that are in memory at once. */
 const BATCH_BYTES = 16 * 1024 * 1024;

@@ -3,8 +3,8 @@
  * can jump over it. Only a pass during which the clock showed that time is certain.
  */
 import { type Entry, EntryKind, payloadOf, SmaltiError } from '@smalti/core';
+import type { Segment } from '../archive/log-layout.ts';
 import { byIndex, type LogPoint } from './claims.ts';
-import type { Segment } from './log-layout.ts';
 
 /** A period counts as stale once the clock has been set forward again by this share of the step by which it was set back. */
 const CORRECTED_SHARE = 0.9;

@@ -1,4 +1,5 @@
 import { DecodeError, type Hasher, type Manifest, nameOfPart, type PartName } from '@smalti/core';
+import type { ByteSource } from './byte-source.ts';
 import { damagedArchive, noArchive, unknownVersion } from './damage.ts';
 import {
   decodeEnd,
@@ -13,7 +14,6 @@ import {
   versionOf,
 } from './format.ts';
 import { Seal } from './seal.ts';
-import type { ByteSource } from './source.ts';
 import { Window } from './window.ts';
 
 /** The read-ahead for sequential reading, in bytes. */

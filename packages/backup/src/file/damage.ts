@@ -1,5 +1,5 @@
 import { SmaltiError } from '@smalti/core';
-import type { ByteSource } from './source.ts';
+import type { ByteSource } from './byte-source.ts';
 
 /** Returns the error for a truncated or corrupt archive. */
 export function damagedArchive(

@@ -1,4 +1,6 @@
 import type { CommittedLog } from '@smalti/core';
+import type { ArchivedCheckpoint } from '../archive/layout.ts';
+import { rootsOn, type Segment, shortName } from '../archive/log-layout.ts';
 import {
   byIndex,
   Claim,
@@ -10,8 +12,6 @@ import {
   type NamedPoint,
   pointOf,
 } from './claims.ts';
-import type { ArchivedCheckpoint } from './layout.ts';
-import { rootsOn, type Segment, shortName } from './log-layout.ts';
 
 /** The facts by which an uploader recognizes its own history in an archive. */
 export interface HistoryEvidence {

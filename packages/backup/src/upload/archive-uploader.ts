@@ -1,20 +1,26 @@
 import { type CheckpointRoot, type Manifest, onAbort, openRoot, SmaltiError, toHex } from '@smalti/core';
-import { type PartSource, reachedParts, readAll, requireAgreed } from '../reached-parts.ts';
-import type { ArchiveClient } from './archive-client.ts';
-import { byIndex, type LogPoint, pointOf } from './claims.ts';
-import { HistoryKeeper, type RecordedHistory } from './history-keeper.ts';
+import type { ArchiveClient } from '../archive/archive-client.ts';
 import {
   type ArchivedCheckpoint,
   type Generation,
   manifestKey,
   nextGeneration,
   totalBytes,
-} from './layout.ts';
-import { checksumOf, encodeManifestObject, readManifestObject } from './objects.ts';
-import type { HistoryEvidence, OwnHistory } from './own-history.ts';
-import { type Pack, PackSet } from './pack-set.ts';
-import { PackWriter } from './pack-writer.ts';
-import { DAY_MS, DEFAULT_RETENTION, expiredObjects, type Retention, trustedTime } from './retention.ts';
+} from '../archive/layout.ts';
+import { checksumOf, encodeManifestObject, readManifestObject } from '../archive/objects.ts';
+import { type Pack, PackSet } from '../archive/pack-set.ts';
+import { PackWriter } from '../archive/pack-writer.ts';
+import { type PartSource, reachedParts, readAll, requireAgreed } from '../checkpoint/reachable-chunks.ts';
+import { byIndex, type LogPoint, pointOf } from '../history/claims.ts';
+import type { HistoryEvidence, OwnHistory } from '../history/own-history.ts';
+import {
+  DAY_MS,
+  DEFAULT_RETENTION,
+  expiredObjects,
+  type Retention,
+  trustedTime,
+} from '../history/retention.ts';
+import { HistoryKeeper, type RecordedHistory } from './history-keeper.ts';
 import { sweep } from './sweep.ts';
 
 const PACK_BYTES = 8 * 1024 * 1024;

@@ -1,5 +1,5 @@
 import type { Hasher, PartName, SnapshotStore } from '@smalti/core';
-import type { PartSource } from './reached-parts.ts';
+import type { PartSource } from '../checkpoint/reachable-chunks.ts';
 
 /** Random access to an archive, such as a file or bytes in memory. */
 export interface ByteSource {

@@ -1,11 +1,11 @@
 import type { ClusterId } from '@smalti/core';
-import { type ArchiveClient, forEachConcurrently } from './archive-client.ts';
-import { byIndex, listCluster, pointOf } from './claims.ts';
-import { encodeRecord, type RecordedCheckpoint } from './history-record.ts';
-import type { ArchivedCheckpoint } from './layout.ts';
-import { listRecordKeys, shortName } from './log-layout.ts';
-import { readManifestObject } from './objects.ts';
-import { type HistoryEvidence, OwnHistory } from './own-history.ts';
+import { type ArchiveClient, forEachConcurrently } from '../archive/archive-client.ts';
+import { encodeRecord, type RecordedCheckpoint } from '../archive/history-record.ts';
+import type { ArchivedCheckpoint } from '../archive/layout.ts';
+import { listRecordKeys, shortName } from '../archive/log-layout.ts';
+import { readManifestObject } from '../archive/objects.ts';
+import { byIndex, listCluster, pointOf } from '../history/claims.ts';
+import { type HistoryEvidence, OwnHistory } from '../history/own-history.ts';
 
 /** A record keeps this many checkpoints without a manifest. A deposed leader may still write one, and only a record can date it. */
 const MAX_UNLISTED_CHECKPOINTS = 8;

@@ -1,8 +1,8 @@
 import type { SmaltiError } from '@smalti/core';
-import { type ArchiveClient, forEachConcurrently } from './archive-client.ts';
-import { type Generation, indexKey, manifestKey, packKey, totalBytes } from './layout.ts';
-import { type Segment, segmentKey } from './log-layout.ts';
-import type { OwnHistory } from './own-history.ts';
+import { type ArchiveClient, forEachConcurrently } from '../archive/archive-client.ts';
+import { type Generation, indexKey, manifestKey, packKey, totalBytes } from '../archive/layout.ts';
+import { type Segment, segmentKey } from '../archive/log-layout.ts';
+import type { OwnHistory } from '../history/own-history.ts';
 
 /** The objects that retention has given up. The generations list only the checkpoints of the uploader's history. */
 interface Expired {
