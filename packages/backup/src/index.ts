@@ -1,8 +1,25 @@
 export { ArchiveClient, type ArchivePorts } from './archive/archive-client.ts';
 export { type ArchivedCheckpoint, listCheckpoints } from './archive/layout.ts';
-export type { ArchiveContent, PartSource } from './checkpoint/reachable-chunks.ts';
+export type { NewCheckpoint, Target } from './checkpoint/fill-target.ts';
+export type {
+  BackupContent,
+  /** @deprecated Use `BackupContent`. */
+  BackupContent as ArchiveContent,
+  ChunkSource,
+  /** @deprecated Use `ChunkSource`. */
+  ChunkSource as PartSource,
+} from './checkpoint/reachable-chunks.ts';
+export {
+  chunksOf,
+  /** @deprecated Use `chunksOf`. */
+  chunksOf as partsOf,
+} from './checkpoint/reachable-chunks.ts';
 export { CheckpointDownload } from './download/checkpoint-download.ts';
-export { partArchive } from './download/chunk-archive.ts';
+export {
+  chunkArchive,
+  /** @deprecated Use `chunkArchive`. */
+  chunkArchive as partArchive,
+} from './download/chunk-archive.ts';
 export {
   type ArchivedCluster,
   ArchivedHistory,
@@ -12,11 +29,36 @@ export {
   type RestorePoint,
   type RestoreTarget,
 } from './download/restore-points.ts';
-export { type ArchivedPart, ArchiveReader } from './file/backup-reader.ts';
-export { type ByteSource, partsOf, type ReadOptions } from './file/byte-source.ts';
-export { type NewCheckpoint, type Restoring, restoreArchive, type Target } from './file/restore-backup.ts';
-export { type VerifiedArchive, verifyArchive } from './file/verify-backup.ts';
-export { writeArchive } from './file/write-backup.ts';
+export {
+  type BackupChunk,
+  /** @deprecated Use `BackupChunk`. */
+  type BackupChunk as ArchivedPart,
+  BackupReader,
+  /** @deprecated Use `BackupReader`. */
+  BackupReader as ArchiveReader,
+} from './file/backup-reader.ts';
+export type { ByteSource, ReadOptions } from './file/byte-source.ts';
+export {
+  type RestoreBackupOptions,
+  /** @deprecated Use `RestoreBackupOptions`. */
+  type RestoreBackupOptions as Restoring,
+  restoreBackup,
+  /** @deprecated Use `restoreBackup`. */
+  restoreBackup as restoreArchive,
+} from './file/restore-backup.ts';
+export {
+  type VerifiedBackup,
+  /** @deprecated Use `VerifiedBackup`. */
+  type VerifiedBackup as VerifiedArchive,
+  verifyBackup,
+  /** @deprecated Use `verifyBackup`. */
+  verifyBackup as verifyArchive,
+} from './file/verify-backup.ts';
+export {
+  writeBackup,
+  /** @deprecated Use `writeBackup`. */
+  writeBackup as writeArchive,
+} from './file/write-backup.ts';
 export type { LogPoint } from './history/claims.ts';
 export type { HistoryEvidence } from './history/own-history.ts';
 export { DEFAULT_RETENTION, type Retention } from './history/retention.ts';

@@ -11,7 +11,7 @@ import {
   type RestoreTarget,
 } from '../src/index.ts';
 import { CLUSTER, Replica, START, signal } from './replica.ts';
-import { type Checkpoint, partsIn } from './support.ts';
+import { type Checkpoint, chunksIn } from './support.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -134,9 +134,9 @@ describe('the archived log', () => {
       original.compact();
     };
     await goOn();
-    const { manifest, parts } = copy.checkpoints.at(-1) as Checkpoint;
+    const { manifest, chunks } = copy.checkpoints.at(-1) as Checkpoint;
     const evidence = { log: copy, remembered: [], readBarrier: async () => {} };
-    const upload = { manifest, parts: partsIn(parts), signal, evidence };
+    const upload = { manifest, parts: chunksIn(chunks), signal, evidence };
     const crash = () => Promise.reject(new Error('crashed'));
     await expect(copy.uploader.upload({ ...upload, pace: crash })).rejects.toThrow('crashed');
     await goOn();
@@ -430,7 +430,7 @@ describe('a copy that has uploaded only its log', () => {
     expect((await historiesOf(original)).map(({ end }) => end.index)).toEqual([21, 14]);
   });
 
-  it('has a history of its own if the logs part inside a segment, and their times fit together', async () => {
+  it('has a history of its own if the logs diverge inside a segment, and their times fit together', async () => {
     const original = await established();
     original.write(2);
     const copy = original.copy();
@@ -454,9 +454,9 @@ describe('a copy that has uploaded only its log', () => {
     copy.restart();
     copy.write(2);
     // A new leader uploads its last checkpoint again, and with it a record.
-    const { manifest, parts } = copy.checkpoints.at(-1) as Checkpoint;
+    const { manifest, chunks } = copy.checkpoints.at(-1) as Checkpoint;
     const evidence = { log: copy, remembered: [], readBarrier: async () => {} };
-    await copy.uploader.upload({ manifest, parts: partsIn(parts), signal, evidence });
+    await copy.uploader.upload({ manifest, parts: chunksIn(chunks), signal, evidence });
     await copy.uploadLog();
     const expected = async () => {
       const [ofOriginal, ofCopy] = (await historiesOf(original)) as [ArchivedHistory, ArchivedHistory];
@@ -475,9 +475,9 @@ describe('a copy that has uploaded only its log', () => {
     const copy = original.copy();
     copy.restart();
     copy.write(2);
-    const { manifest, parts } = copy.checkpoints.at(-1) as Checkpoint;
+    const { manifest, chunks } = copy.checkpoints.at(-1) as Checkpoint;
     const evidence = { log: copy, remembered: [], readBarrier: async () => {} };
-    await copy.uploader.upload({ manifest, parts: partsIn(parts), signal, evidence });
+    await copy.uploader.upload({ manifest, parts: chunksIn(chunks), signal, evidence });
     await copy.uploadLog();
     original.write(9);
     original.checkpoint();
@@ -670,9 +670,9 @@ describe('a backup that fails at any request', () => {
     archive.delete = async () => stop.abort();
     before.write(2, HOUR_MS);
     before.checkpoint();
-    const { manifest, parts } = before.checkpoints.at(-1) as Checkpoint;
+    const { manifest, chunks } = before.checkpoints.at(-1) as Checkpoint;
     const evidence = { log: before, remembered: [], readBarrier: async () => {} };
-    await before.uploader.upload({ manifest, parts: partsIn(parts), signal: stop.signal, evidence });
+    await before.uploader.upload({ manifest, parts: chunksIn(chunks), signal: stop.signal, evidence });
     expect([stop.signal.aborted, before.warnings]).toEqual([true, []]);
   });
 });

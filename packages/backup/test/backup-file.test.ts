@@ -1,16 +1,16 @@
 import { type PartName, SmaltiError } from '@smalti/core';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { encodeEnd, encodeMagic, encodeManifest, recordHead } from '../src/file/format.ts';
-import { Seal } from '../src/file/seal.ts';
-import { ArchiveReader, verifyArchive, writeArchive } from '../src/index.ts';
-import { archiveOf, type Checkpoint, cut, hasher, header, items, partsIn, sourceOf } from './support.ts';
+import { encodeManifest } from '../src/checkpoint/manifest.ts';
+import { encodeMagic, encodeTrailer, recordHead, Seal } from '../src/file/format.ts';
+import { BackupReader, verifyBackup, writeBackup } from '../src/index.ts';
+import { backupOf, type Checkpoint, chunksIn, cut, hasher, header, items, sourceOf } from './support.ts';
 
 const STATE = cut({ birth: items(1, 'b'), machine: items(60), sessions: [] });
 
 async function problemOf(bytes: Uint8Array): Promise<string> {
   try {
-    await verifyArchive(sourceOf(bytes), { hasher });
+    await verifyBackup(sourceOf(bytes), { hasher });
     return 'none';
   } catch (error) {
     if (error instanceof SmaltiError) return error.code;
@@ -18,38 +18,38 @@ async function problemOf(bytes: Uint8Array): Promise<string> {
   }
 }
 
-async function partsOfArchive(bytes: Uint8Array): Promise<[PartName, Uint8Array][]> {
-  const reader = await ArchiveReader.open(sourceOf(bytes), hasher);
+async function chunksOfBackup(bytes: Uint8Array): Promise<[PartName, Uint8Array][]> {
+  const reader = await BackupReader.open(sourceOf(bytes), hasher);
   const all: [PartName, Uint8Array][] = [];
-  for await (const part of reader.parts()) all.push([part.name, part.bytes]);
+  for await (const chunk of reader.parts()) all.push([chunk.name, chunk.bytes]);
   return all;
 }
 
-/** Builds a well-formed archive from arbitrary chunks. */
+/** Builds a well-formed backup from arbitrary chunks. */
 function forge(
   manifest: Checkpoint['manifest'],
-  parts: readonly (readonly [PartName, Uint8Array])[],
+  chunks: readonly (readonly [PartName, Uint8Array])[],
 ): Uint8Array {
   const head = encodeManifest(manifest);
   const seal = new Seal(head, hasher);
-  for (const [name] of parts) seal.add(name);
-  const bytes = parts.reduce((sum, [, part]) => sum + part.length, 0);
+  for (const [name] of chunks) seal.add(name);
+  const bytes = chunks.reduce((sum, [, chunk]) => sum + chunk.length, 0);
   return Buffer.concat([
     encodeMagic(),
     recordHead(head, hasher),
     head,
-    ...parts.flatMap(([, part]) => [recordHead(part, hasher), part]),
-    encodeEnd({ records: parts.length, bytes, seal: seal.bytes }, hasher),
+    ...chunks.flatMap(([, chunk]) => [recordHead(chunk, hasher), chunk]),
+    encodeTrailer({ records: chunks.length, bytes, seal: seal.bytes }, hasher),
   ]);
 }
 
-describe('an archive', () => {
-  it('holds every part once, the root first', async () => {
-    const all = await partsOfArchive(await archiveOf(STATE));
+describe('a backup', () => {
+  it('holds every chunk once, the root first', async () => {
+    const all = await chunksOfBackup(await backupOf(STATE));
     expect(all[0]?.[0]).toBe(STATE.manifest.root);
     expect(new Set(all.map(([name]) => name)).size).toBe(all.length);
     expect(new Map(all.map(([name, bytes]) => [name, Buffer.from(bytes)]))).toEqual(
-      new Map([...STATE.parts].map(([name, bytes]) => [name, Buffer.from(bytes)])),
+      new Map([...STATE.chunks].map(([name, bytes]) => [name, Buffer.from(bytes)])),
     );
   });
 
@@ -58,10 +58,10 @@ describe('an archive', () => {
     await fc.assert(
       fc.asyncProperty(state, async ({ machine, sessions, seed }) => {
         const checkpoint = cut({ machine: items(machine, seed), sessions: items(sessions, seed) });
-        const bytes = await archiveOf(checkpoint);
-        const verified = await verifyArchive(sourceOf(bytes), { hasher });
+        const bytes = await backupOf(checkpoint);
+        const verified = await verifyBackup(sourceOf(bytes), { hasher });
         expect(verified.manifest).toEqual(checkpoint.manifest);
-        expect(verified.parts).toBe(checkpoint.parts.size);
+        expect(verified.parts).toBe(checkpoint.chunks.size);
         expect(verified.root.sections.map(({ items }) => items)).toEqual([machine, sessions]);
       }),
       { numRuns: 50 },
@@ -69,57 +69,57 @@ describe('an archive', () => {
   });
 
   it('has the same bytes on every node', async () => {
-    expect(await archiveOf(STATE)).toEqual(
-      await archiveOf(cut({ birth: items(1, 'b'), machine: items(60), sessions: [] })),
+    expect(await backupOf(STATE)).toEqual(
+      await backupOf(cut({ birth: items(1, 'b'), machine: items(60), sessions: [] })),
     );
   });
 
-  it('may hold a part twice', async () => {
-    const parts = await partsOfArchive(await archiveOf(STATE));
-    const twice = forge(STATE.manifest, [...parts, ...parts.slice(3, 6)]);
-    const verified = await verifyArchive(sourceOf(twice), { hasher });
-    expect(verified.parts).toBe(STATE.parts.size);
+  it('may hold a chunk twice', async () => {
+    const chunks = await chunksOfBackup(await backupOf(STATE));
+    const twice = forge(STATE.manifest, [...chunks, ...chunks.slice(3, 6)]);
+    const verified = await verifyBackup(sourceOf(twice), { hasher });
+    expect(verified.parts).toBe(STATE.chunks.size);
   });
 
   it('can be written only from an agreed checkpoint', async () => {
     const manifest = { ...STATE.manifest, agreed: false };
-    await expect(archiveOf({ ...STATE, manifest })).rejects.toMatchObject({ code: 'STORAGE_RANGE' });
-    const parts = await partsOfArchive(await archiveOf(STATE));
-    expect(await problemOf(forge(manifest, parts))).toBe('STORAGE_CORRUPT');
+    await expect(backupOf({ ...STATE, manifest })).rejects.toMatchObject({ code: 'STORAGE_RANGE' });
+    const chunks = await chunksOfBackup(await backupOf(STATE));
+    expect(await problemOf(forge(manifest, chunks))).toBe('STORAGE_CORRUPT');
   });
 
-  it('cannot be written if a part is missing or corrupt', async () => {
-    for (const name of STATE.parts.keys()) {
-      const parts = new Map(STATE.parts);
-      parts.delete(name);
-      await expect(archiveOf({ ...STATE, parts })).rejects.toMatchObject({
+  it('cannot be written if a chunk is missing or corrupt', async () => {
+    for (const name of STATE.chunks.keys()) {
+      const chunks = new Map(STATE.chunks);
+      chunks.delete(name);
+      await expect(backupOf({ ...STATE, chunks })).rejects.toMatchObject({
         code: 'STORAGE_CORRUPT',
         details: { part: name },
       });
     }
   });
 
-  it('reads parts no faster than its output is consumed', async () => {
+  it('reads chunks no faster than its output is consumed', async () => {
     const big = cut({ machine: items(3000) });
     let asked = 0;
-    const parts = {
+    const chunks = {
       get: (names: readonly PartName[]) => {
         asked += names.length;
-        return partsIn(big.parts).get(names);
+        return chunksIn(big.chunks).get(names);
       },
     };
-    const archive = writeArchive({ manifest: big.manifest, parts, hasher });
-    const first = await archive.next();
+    const backup = writeBackup({ manifest: big.manifest, parts: chunks, hasher });
+    const first = await backup.next();
     expect(first.value?.length).toBeLessThan(80_000);
     await new Promise(setImmediate);
-    expect(asked).toBeLessThan(big.parts.size / 2);
-    await archive.return();
+    expect(asked).toBeLessThan(big.chunks.size / 2);
+    await backup.return();
   });
 });
 
 describe('verification detects', () => {
   it('corruption of any byte', async () => {
-    const bytes = await archiveOf(cut({ machine: items(10).slice(1) }));
+    const bytes = await backupOf(cut({ machine: items(10).slice(1) }));
     for (let at = 0; at < bytes.length; at++) {
       const damaged = Uint8Array.from(bytes);
       damaged[at] = (damaged[at] as number) ^ (1 << (at % 8));
@@ -128,24 +128,22 @@ describe('verification detects', () => {
   });
 
   it('truncation at any offset', async () => {
-    const bytes = await archiveOf(cut({ machine: items(10).slice(1) }));
+    const bytes = await backupOf(cut({ machine: items(10).slice(1) }));
     for (let length = 0; length < bytes.length; length++) {
       expect(await problemOf(bytes.subarray(0, length)), `${length} bytes`).not.toBe('none');
     }
   });
 
   it('trailing bytes', async () => {
-    expect(await problemOf(Buffer.concat([await archiveOf(STATE), Uint8Array.of(0)]))).toBe(
-      'STORAGE_CORRUPT',
-    );
+    expect(await problemOf(Buffer.concat([await backupOf(STATE), Uint8Array.of(0)]))).toBe('STORAGE_CORRUPT');
   });
 
   it('swapped, duplicated or removed records', async () => {
-    const bytes = await archiveOf(STATE);
-    const reader = await ArchiveReader.open(sourceOf(bytes), hasher);
+    const bytes = await backupOf(STATE);
+    const reader = await BackupReader.open(sourceOf(bytes), hasher);
     const places: { from: number; to: number }[] = [];
-    for await (const { offset, bytes: part } of reader.parts()) {
-      places.push({ from: offset, to: offset + 8 + part.length });
+    for await (const { offset, bytes: chunk } of reader.parts()) {
+      places.push({ from: offset, to: offset + 8 + chunk.length });
     }
     const [first, end] = [places[0]?.from as number, places.at(-1)?.to as number];
     const build = (order: readonly number[]): Uint8Array =>
@@ -171,36 +169,36 @@ describe('verification detects', () => {
   });
 });
 
-describe('a well-formed archive is rejected if it', () => {
-  it('lacks a part', async () => {
-    const parts = await partsOfArchive(await archiveOf(STATE));
-    for (const [i] of parts.entries()) {
-      expect(await problemOf(forge(STATE.manifest, parts.toSpliced(i, 1)))).toBe('STORAGE_CORRUPT');
+describe('a well-formed backup is rejected if it', () => {
+  it('lacks a chunk', async () => {
+    const chunks = await chunksOfBackup(await backupOf(STATE));
+    for (const [i] of chunks.entries()) {
+      expect(await problemOf(forge(STATE.manifest, chunks.toSpliced(i, 1)))).toBe('STORAGE_CORRUPT');
     }
   });
 
-  it('has an extra part', async () => {
-    const parts = await partsOfArchive(await archiveOf(STATE));
-    const more = [...cut({ machine: items(3, 'other') }).parts].slice(0, 1);
-    expect(await problemOf(forge(STATE.manifest, [...parts, ...more]))).toBe('STORAGE_CORRUPT');
+  it('has an extra chunk', async () => {
+    const chunks = await chunksOfBackup(await backupOf(STATE));
+    const more = [...cut({ machine: items(3, 'other') }).chunks].slice(0, 1);
+    expect(await problemOf(forge(STATE.manifest, [...chunks, ...more]))).toBe('STORAGE_CORRUPT');
   });
 
   it('has the manifest of another checkpoint', async () => {
-    const parts = await partsOfArchive(await archiveOf(STATE));
+    const chunks = await chunksOfBackup(await backupOf(STATE));
     const { manifest } = STATE;
     for (const wrong of [
       { ...manifest, bytes: manifest.bytes + 1 },
       { ...manifest, anchor: header(43).anchor },
       { ...manifest, format: 2 },
-      { ...manifest, root: parts[1]?.[0] as PartName },
+      { ...manifest, root: chunks[1]?.[0] as PartName },
     ]) {
-      expect(await problemOf(forge(wrong, parts))).toBe('STORAGE_CORRUPT');
+      expect(await problemOf(forge(wrong, chunks))).toBe('STORAGE_CORRUPT');
     }
   });
 });
 
 describe('an unsupported file', () => {
-  it('is reported as not being an archive', async () => {
+  it('is reported as not being a backup', async () => {
     expect(await problemOf(new Uint8Array(0))).toBe('STORAGE_FOREIGN');
     expect(await problemOf(new TextEncoder().encode('{"a file": "of another kind"}'))).toBe(
       'STORAGE_FOREIGN',
@@ -208,7 +206,7 @@ describe('an unsupported file', () => {
   });
 
   it('is reported as having a newer version', async () => {
-    const bytes = await archiveOf(STATE);
+    const bytes = await backupOf(STATE);
     bytes[14] = 2;
     expect(await problemOf(bytes)).toBe('STORAGE_VERSION');
   });

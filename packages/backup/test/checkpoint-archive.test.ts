@@ -8,11 +8,11 @@ import {
   type ArchivedCheckpoint,
   ArchiveUploader,
   CheckpointDownload,
+  chunkArchive,
   listCheckpoints,
-  partArchive,
   type UploaderOptions,
 } from '../src/index.ts';
-import { type Checkpoint, cut, hasher, header, items, partsIn } from './support.ts';
+import { type Checkpoint, chunksIn, cut, hasher, header, items } from './support.ts';
 
 const DAY_MS = 86_400_000;
 const { signal } = new AbortController();
@@ -41,8 +41,8 @@ class Bench {
     return new ArchiveClient(archive, { ...this.sim.node('n1').ports, hasher });
   }
 
-  upload({ manifest, parts }: Checkpoint, uploader = this.uploader): Promise<ArchivedCheckpoint> {
-    return uploader.upload({ manifest, parts: partsIn(parts), signal });
+  upload({ manifest, chunks }: Checkpoint, uploader = this.uploader): Promise<ArchivedCheckpoint> {
+    return uploader.upload({ manifest, parts: chunksIn(chunks), signal });
   }
 
   async verify(checkpoint: ArchivedCheckpoint): Promise<CheckpointDownload> {
@@ -66,29 +66,29 @@ class Bench {
 }
 
 describe('an upload', () => {
-  it('sends only the parts that another leader has not sent', async () => {
+  it('sends only the chunks that another leader has not sent', async () => {
     const bench = new Bench();
     await bench.upload(checkpointAt(1));
     const successor = new ArchiveUploader(bench.client);
     const next = checkpointAt(2);
     await bench.upload(next, successor);
-    expect(successor.uploadedBytes).toBe(next.parts.get(next.manifest.root)?.length);
+    expect(successor.uploadedBytes).toBe(next.chunks.get(next.manifest.root)?.length);
     expect(await bench.indices()).toEqual([1, 2]);
   });
 
   it('refuses a checkpoint that is not agreed', async () => {
     const bench = new Bench();
-    const { manifest, parts } = checkpointAt(1);
-    await expect(bench.upload({ manifest: { ...manifest, agreed: false }, parts })).rejects.toThrow(
+    const { manifest, chunks } = checkpointAt(1);
+    await expect(bench.upload({ manifest: { ...manifest, agreed: false }, chunks })).rejects.toThrow(
       /not agreed/,
     );
     expect(bench.archive.objects.size).toBe(0);
   });
 
-  it('writes no manifest if a local part is missing', async () => {
+  it('writes no manifest if a local chunk is missing', async () => {
     const bench = new Bench({ packBytes: 2_048 });
     const checkpoint = checkpointAt(1);
-    checkpoint.parts.delete([...checkpoint.parts.keys()][20] ?? checkpoint.manifest.root);
+    checkpoint.chunks.delete([...checkpoint.chunks.keys()][20] ?? checkpoint.manifest.root);
     await expect(bench.upload(checkpoint)).rejects.toMatchObject({ code: 'STORAGE_CORRUPT' });
     expect(await bench.indices()).toEqual([]);
   });
@@ -167,16 +167,16 @@ describe('a reader', () => {
     await expect(bench.verify(checkpoint)).rejects.toMatchObject({ code: 'STORAGE_CORRUPT' });
   });
 
-  it('gives a joiner the intact parts of a corrupt pack, with one request', async () => {
+  it('gives a joiner the intact chunks of a corrupt pack, with one request', async () => {
     const bench = new Bench();
     const checkpoint = checkpointAt(1);
     const { cluster } = await bench.upload(checkpoint);
     bench.corrupt('/packs/');
     const newer = checkpointAt(2).manifest.root;
-    const parts = await partArchive(bench.client).open(cluster, newer, signal, () => {});
-    const reads = parts.plan(checkpoint.parts.keys(), 1024 * 1024);
-    expect(reads.map(({ names }) => names.length)).toEqual([checkpoint.parts.size]);
-    expect((await reads[0]?.run(signal))?.filter((part) => part === null)).toHaveLength(1);
+    const chunks = await chunkArchive(bench.client).open(cluster, newer, signal, () => {});
+    const reads = chunks.plan(checkpoint.chunks.keys(), 1024 * 1024);
+    expect(reads.map(({ names }) => names.length)).toEqual([checkpoint.chunks.size]);
+    expect((await reads[0]?.run(signal))?.filter((chunk) => chunk === null)).toHaveLength(1);
   });
 
   it('refuses the layout of a newer release', async () => {

@@ -15,7 +15,7 @@ import { nodeCompressor } from '@smalti/platform-node';
 import { Simulation } from '@smalti/simulator';
 import type { MemoryArchive } from '@smalti/storage-memory';
 import { ArchiveClient, ArchiveUploader, LogUploader, type UploaderOptions } from '../src/index.ts';
-import { type Checkpoint, cut, hasher, header, items, partsIn, SMALL } from './support.ts';
+import { type Checkpoint, chunksIn, cut, hasher, header, items, SMALL } from './support.ts';
 
 export const START = Date.UTC(2026, 0, 1);
 export const { cluster: CLUSTER } = header(1);
@@ -132,10 +132,10 @@ export class Replica implements CommittedLog {
   /** Takes a checkpoint, and uploads it and the log. Returns its index. */
   async backUp(): Promise<number> {
     const index = this.checkpoint();
-    const { manifest, parts } = this.checkpoints.at(-1) as Checkpoint;
+    const { manifest, chunks } = this.checkpoints.at(-1) as Checkpoint;
     await this.uploader.upload({
       manifest,
-      parts: partsIn(parts),
+      parts: chunksIn(chunks),
       signal,
       leadMs: this.leadMs,
       evidence: { log: this, remembered: [], readBarrier: async () => {} },

@@ -15,14 +15,14 @@ import { openChunks } from '@smalti/storage-chunks';
 import { MemorySnapshotStore } from '@smalti/storage-memory';
 import { describe, expect, it } from 'vitest';
 import {
+  chunksOf,
   type NewCheckpoint,
-  partsOf,
-  type Restoring,
-  restoreArchive,
-  verifyArchive,
-  writeArchive,
+  type RestoreBackupOptions,
+  restoreBackup,
+  verifyBackup,
+  writeBackup,
 } from '../src/index.ts';
-import { archiveOf, type Checkpoint, cut, hasher, items, sourceOf } from './support.ts';
+import { backupOf, type Checkpoint, cut, hasher, items, sourceOf } from './support.ts';
 
 const CLUSTER = toClusterId('d4'.repeat(16));
 
@@ -36,7 +36,7 @@ function found(root: CheckpointRoot): NewCheckpoint {
   return { manifest, parts: new Map([[name, bytes]]) };
 }
 
-function into(store: SnapshotStore): Pick<Restoring, 'begin'> {
+function into(store: SnapshotStore): Pick<RestoreBackupOptions, 'begin'> {
   return { begin: (root) => Promise.resolve({ store, checkpoint: found(root) }) };
 }
 
@@ -78,10 +78,10 @@ function driven(sim: Simulation, store: SnapshotStore): Place {
           null,
           sim.call((reported) => store.get(name, reported)),
         ),
-      put: (parts, done) =>
+      put: (chunks, done) =>
         done(
           null,
-          sim.call((reported) => store.put(parts, reported)),
+          sim.call((reported) => store.put(chunks, reported)),
         ),
       commit: (manifest, done) =>
         done(
@@ -102,9 +102,9 @@ function driven(sim: Simulation, store: SnapshotStore): Place {
   };
 }
 
-async function keep({ driven: store }: Place, { manifest, parts }: Checkpoint): Promise<void> {
+async function keep({ driven: store }: Place, { manifest, chunks }: Checkpoint): Promise<void> {
   const lease = store.lease(null, Number.POSITIVE_INFINITY);
-  store.put(parts, () => {});
+  store.put(chunks, () => {});
   store.commit(manifest, () => {});
   lease.release();
 }
@@ -113,7 +113,7 @@ async function backUp({ driven: store }: Place): Promise<Uint8Array> {
   const manifest = store.manifests().at(-1);
   if (manifest === undefined) throw new Error('there is a checkpoint');
   const pieces: Uint8Array[] = [];
-  for await (const piece of writeArchive({ manifest, parts: partsOf(store), hasher })) pieces.push(piece);
+  for await (const piece of writeBackup({ manifest, parts: chunksOf(store), hasher })) pieces.push(piece);
   return Buffer.concat(pieces);
 }
 
@@ -123,29 +123,29 @@ for (const [title, make] of Object.entries(PLACES)) {
       const checkpoint = cut({ birth: items(1), machine: items(400), sessions: items(7) });
       const [old, fresh] = [make(), make()];
       await keep(old, checkpoint);
-      const archive = await backUp(old);
-      expect(archive).toEqual(await archiveOf(checkpoint));
+      const backup = await backUp(old);
+      expect(backup).toEqual(await backupOf(checkpoint));
 
-      const restored = await restoreArchive(sourceOf(archive), { ...into(fresh.driven), hasher });
+      const restored = await restoreBackup(sourceOf(backup), { ...into(fresh.driven), hasher });
       expect(fresh.store.manifests()).toEqual([restored.checkpoint.manifest]);
       const again = await backUp(fresh);
       const [before, after] = await Promise.all(
-        [archive, again].map((bytes) => verifyArchive(sourceOf(bytes), { hasher })),
+        [backup, again].map((bytes) => verifyBackup(sourceOf(bytes), { hasher })),
       );
       expect(after?.root.cluster).toBe(CLUSTER);
       expect(after?.root.anchor).toEqual(cursor(1, 42));
       expect(after?.root.sections).toEqual(before?.root.sections);
     });
 
-    it('holds no checkpoint and no parts if the archive is damaged', async () => {
-      const bytes = await archiveOf(cut({ machine: items(200) }));
+    it('holds no checkpoint and no chunks if the backup is damaged', async () => {
+      const bytes = await backupOf(cut({ machine: items(200) }));
       const at = new SimRandom(1).bytes(2);
       const offset = ((at[0] as number) * 256 + (at[1] as number)) % bytes.length;
       bytes[offset] = (bytes[offset] as number) ^ 0x10;
       const place = make();
       let puts = 0;
       const store: SnapshotStore = { ...place.driven, put: () => void puts++ };
-      await expect(restoreArchive(sourceOf(bytes), { ...into(store), hasher })).rejects.toThrow(
+      await expect(restoreBackup(sourceOf(bytes), { ...into(store), hasher })).rejects.toThrow(
         /is damaged at byte/,
       );
       expect(puts).toBe(0);
@@ -153,7 +153,7 @@ for (const [title, make] of Object.entries(PLACES)) {
     });
 
     it('holds no checkpoint if reading fails midway', async () => {
-      const bytes = await archiveOf(cut({ machine: items(16_000) }));
+      const bytes = await backupOf(cut({ machine: items(16_000) }));
       const place = make();
       const source = sourceOf(bytes);
       let verified = false;
@@ -171,19 +171,19 @@ for (const [title, make] of Object.entries(PLACES)) {
           return into(place.driven).begin(root);
         },
       };
-      await expect(restoreArchive(failing, restoring)).rejects.toThrow('the file is gone');
+      await expect(restoreBackup(failing, restoring)).rejects.toThrow('the file is gone');
       expect(verified).toBe(true);
       expect(place.store.manifests()).toEqual([]);
     });
 
     it('is complete afterwards', async () => {
       const place = make();
-      const archive = await archiveOf(cut({ machine: items(300) }));
-      const { checkpoint } = await restoreArchive(sourceOf(archive), { ...into(place.driven), hasher });
+      const backup = await backupOf(cut({ machine: items(300) }));
+      const { checkpoint } = await restoreBackup(sourceOf(backup), { ...into(place.driven), hasher });
       const walk = verifyCheckpoint(checkpoint.manifest.root, hasher);
       let step = walk.next();
       while (step.done !== true) {
-        const answers = 'get' in step.value ? await partsOf(place.driven).get(step.value.get) : undefined;
+        const answers = 'get' in step.value ? await chunksOf(place.driven).get(step.value.get) : undefined;
         step = walk.next(answers);
       }
       expect(step.value.cluster).toBe(CLUSTER);
@@ -193,7 +193,7 @@ for (const [title, make] of Object.entries(PLACES)) {
 
 describe('progress', () => {
   it('never decreases, and ends at the total', async () => {
-    const archive = await archiveOf(cut({ machine: items(3000) }));
+    const backup = await backupOf(cut({ machine: items(3000) }));
     const reported: number[] = [];
     let whole = 0;
     const progress = (done: number, all: number): void => {
@@ -201,7 +201,7 @@ describe('progress', () => {
       whole = all;
     };
     const place = PLACES['in memory']?.() as Place;
-    await restoreArchive(sourceOf(archive), { ...into(place.driven), hasher, progress });
+    await restoreBackup(sourceOf(backup), { ...into(place.driven), hasher, progress });
     expect(reported).toEqual(reported.toSorted((a, b) => a - b));
     expect(reported.at(-1)).toBe(whole);
   });

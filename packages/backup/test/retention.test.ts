@@ -3,7 +3,7 @@ import { MemoryArchive } from '@smalti/storage-memory';
 import { describe, expect, it } from 'vitest';
 import { expiredObjects } from '../src/history/retention.ts';
 import { ArchiveClient, ArchiveUploader, listCheckpoints, type Retention } from '../src/index.ts';
-import { cut, hasher, header, items, partsIn } from './support.ts';
+import { chunksIn, cut, hasher, header, items } from './support.ts';
 
 const HOUR_MS = 3_600_000;
 const START = Date.UTC(2026, 0, 1);
@@ -46,7 +46,7 @@ class Group {
       this.#now += interval;
       this.#groupTime = Math.max(this.#groupTime + interval, this.#now + this.clockError);
       const head = { ...header(this.#uploads.push(this.#now)), time: START + this.#groupTime * HOUR_MS };
-      const { manifest, parts } = cut({ machine: items(1) }, head);
+      const { manifest, chunks } = cut({ machine: items(1) }, head);
       const options = {
         retention: this.#retention,
         maxGapMs: 4 * HOUR_MS,
@@ -54,7 +54,7 @@ class Group {
       };
       await new ArchiveUploader(this.#client, options).upload({
         manifest: this.isBusy ? { ...manifest, bytes: 1 } : manifest,
-        parts: partsIn(parts),
+        parts: chunksIn(chunks),
         signal,
         leadMs: this.lead * HOUR_MS,
       });

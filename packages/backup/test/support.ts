@@ -13,14 +13,14 @@ import {
 } from '@smalti/core';
 import { nodeHasher } from '@smalti/platform-node';
 import { SimRandom } from '@smalti/simulator';
-import { type ByteSource, type PartSource, writeArchive } from '../src/index.ts';
+import { type ByteSource, type ChunkSource, writeBackup } from '../src/index.ts';
 
 export const hasher = nodeHasher;
 export const SMALL: CheckpointFormat = { version: 1, minBytes: 256, targetBytes: 384, maxBytes: 512 };
 
 export interface Checkpoint {
   readonly manifest: Manifest;
-  readonly parts: Map<PartName, Uint8Array>;
+  readonly chunks: Map<PartName, Uint8Array>;
 }
 
 export function header(index: number, format = SMALL): CheckpointHeader {
@@ -55,20 +55,20 @@ export function cut(
     sections: new Map(Object.entries(sections).map(([name, all]) => [name, itemSource(all)])),
     hasher,
   });
-  const parts = new Map<PartName, Uint8Array>();
-  while (cutter.result === null) for (const { name, bytes } of cutter.step(65_536)) parts.set(name, bytes);
+  const chunks = new Map<PartName, Uint8Array>();
+  while (cutter.result === null) for (const { name, bytes } of cutter.step(65_536)) chunks.set(name, bytes);
   const { name, bytes } = cutter.result;
   const format = head.format.version;
-  return { manifest: { anchor: head.anchor, root: name, format, bytes, agreed: true }, parts };
+  return { manifest: { anchor: head.anchor, root: name, format, bytes, agreed: true }, chunks };
 }
 
-export function partsIn(parts: ReadonlyMap<PartName, Uint8Array>): PartSource {
-  return { get: (names) => Promise.resolve(names.map((name) => parts.get(name) ?? null)) };
+export function chunksIn(chunks: ReadonlyMap<PartName, Uint8Array>): ChunkSource {
+  return { get: (names) => Promise.resolve(names.map((name) => chunks.get(name) ?? null)) };
 }
 
-export async function archiveOf({ manifest, parts }: Checkpoint): Promise<Uint8Array> {
+export async function backupOf({ manifest, chunks }: Checkpoint): Promise<Uint8Array> {
   const pieces: Uint8Array[] = [];
-  for await (const piece of writeArchive({ manifest, parts: partsIn(parts), hasher })) pieces.push(piece);
+  for await (const piece of writeBackup({ manifest, parts: chunksIn(chunks), hasher })) pieces.push(piece);
   return Buffer.concat(pieces);
 }
 

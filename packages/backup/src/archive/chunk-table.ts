@@ -9,7 +9,7 @@ const ROW_WORDS = NAME_WORDS + 3;
 const FIRST_ROWS = 256;
 
 /** Where a chunk is stored. */
-export interface PartPlace {
+export interface ChunkPlace {
   /** The number that the table's owner gave the pack. */
   readonly pack: number;
   readonly offset: number;
@@ -20,12 +20,12 @@ export interface PartPlace {
  * A hash table from chunk names to chunk locations, at about 80 bytes per chunk. It stores whole names, because an upload trusts a match
  * without reading the chunk.
  */
-export class PartTable {
+export class ChunkTable {
   #rows = new Uint32Array(FIRST_ROWS * ROW_WORDS);
   #size = 0;
   readonly #row = new Uint32Array(ROW_WORDS);
 
-  get(name: PartName): PartPlace | null {
+  get(name: PartName): ChunkPlace | null {
     const at = this.#find(this.#parse(name)) + NAME_WORDS;
     const length = this.#rows[at + 2] as number;
     return length === 0
@@ -34,7 +34,7 @@ export class PartTable {
   }
 
   /** Adds a chunk's location. If the chunk is already in the table, its earlier location is kept. */
-  add(name: PartName, { pack, offset, length }: PartPlace): void {
+  add(name: PartName, { pack, offset, length }: ChunkPlace): void {
     if (this.#size * ROW_WORDS * 4 > this.#rows.length * 3) this.#grow();
     this.#parse(name).set([pack, offset, length], NAME_WORDS);
     this.#insert(this.#row);

@@ -1,8 +1,8 @@
 /*
  * The keys of an archive. Each object's content determines its key, so two writers never conflict, and a late retry changes nothing.
  *
- *   v1/<cluster>/<generation>/packs/<id>       parts, one after the other
- *                            /indexes/<id>     the name and length of each part of that pack; <id> is the SHA-256 of the index
+ *   v1/<cluster>/<generation>/packs/<id>       chunks, one after the other
+ *                            /indexes/<id>     the name and length of each chunk of that pack; <id> is the SHA-256 of the index
  *                            /manifests/<log index>-<group time>-<root>-<checksum>
  *
  * A generation is named by a 10-digit number and a random suffix. Its manifests refer only to its own packs.

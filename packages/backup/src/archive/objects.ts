@@ -1,7 +1,7 @@
 /*
  * The contents of an archive's objects. Numbers are varints, and names and ids have 32 bytes.
  *
- *   index      for each part of the pack, in order: its name and its length
+ *   index      for each chunk of the pack, in order: its name and its length
  *   manifest   the checkpoint's manifest as in a backup file, preceded by its length; then the id of each pack that it needs
  */
 import {
@@ -14,7 +14,7 @@ import {
   type PartName,
   toHex,
 } from '@smalti/core';
-import { decodeManifest, encodeManifest } from '../file/format.ts';
+import { decodeManifest, encodeManifest } from '../checkpoint/manifest.ts';
 import type { ArchiveClient } from './archive-client.ts';
 import { type ArchivedCheckpoint, manifestKey } from './layout.ts';
 

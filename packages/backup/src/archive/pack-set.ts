@@ -1,6 +1,6 @@
 import { type ArchivedParts, isNameOf, type PartName, type PartRead } from '@smalti/core';
 import { type ArchiveClient, forEachConcurrently } from './archive-client.ts';
-import { type PartPlace, PartTable } from './chunk-table.ts';
+import { type ChunkPlace, ChunkTable } from './chunk-table.ts';
 import { type Generation, type GenerationName, indexKey, packKey } from './layout.ts';
 import { decodeIndex, type IndexEntry, MAX_OBJECT_BYTES } from './objects.ts';
 
@@ -14,13 +14,13 @@ export interface Pack {
   readonly bytes: number;
 }
 
-type Placed = PartPlace & { readonly name: PartName };
+type Placed = ChunkPlace & { readonly name: PartName };
 
 /** A subset of an archive's packs, with the location of each chunk in those packs. */
 export class PackSet implements ArchivedParts {
   readonly packs: Pack[] = [];
   readonly #client: ArchiveClient;
-  readonly #table = new PartTable();
+  readonly #table = new ChunkTable();
 
   constructor(client: ArchiveClient) {
     this.#client = client;
@@ -90,32 +90,32 @@ export class PackSet implements ArchivedParts {
       if (place !== null) placed.push({ ...place, name });
     }
     const runs: Placed[][] = [];
-    for (const part of placed.sort((a, b) => a.pack - b.pack || a.offset - b.offset)) {
+    for (const chunk of placed.sort((a, b) => a.pack - b.pack || a.offset - b.offset)) {
       const run = runs.at(-1) ?? [];
       const [first, last] = [run[0], run.at(-1)];
       const joins =
-        first?.pack === part.pack &&
-        part.offset - endOf(last as Placed) <= MAX_GAP_BYTES &&
-        endOf(part) - first.offset <= maxBytes;
-      if (joins) run.push(part);
-      else runs.push([part]);
+        first?.pack === chunk.pack &&
+        chunk.offset - endOf(last as Placed) <= MAX_GAP_BYTES &&
+        endOf(chunk) - first.offset <= maxBytes;
+      if (joins) run.push(chunk);
+      else runs.push([chunk]);
     }
     return runs.map((run) => this.#readOf(run));
   }
 
-  #readOf(parts: readonly Placed[]): PartRead {
-    const { pack, offset } = parts[0] as Placed;
-    const length = endOf(parts.at(-1) as Placed) - offset;
+  #readOf(chunks: readonly Placed[]): PartRead {
+    const { pack, offset } = chunks[0] as Placed;
+    const length = endOf(chunks.at(-1) as Placed) - offset;
     const { generation, id } = this.packs[pack] as Pack;
     const run = async (signal: AbortSignal): Promise<(Uint8Array | null)[]> => {
       const range = await this.#client.get(packKey(generation, id), { offset, length }, signal);
-      return parts.map((part) => {
+      return chunks.map((chunk) => {
         // Copy the bytes. A view would also keep the gaps between the chunks in memory.
-        const bytes = new Uint8Array(range?.subarray(part.offset - offset, endOf(part) - offset) ?? []);
-        return isNameOf(part.name, bytes, this.#client.ports.hasher) ? bytes : null;
+        const bytes = new Uint8Array(range?.subarray(chunk.offset - offset, endOf(chunk) - offset) ?? []);
+        return isNameOf(chunk.name, bytes, this.#client.ports.hasher) ? bytes : null;
       });
     };
-    return { names: parts.map(({ name }) => name), bytes: length, run };
+    return { names: chunks.map(({ name }) => name), bytes: length, run };
   }
 
   async #readIndex({ generation, id, bytes }: Pack, signal: AbortSignal): Promise<IndexEntry[] | null> {
@@ -128,6 +128,6 @@ export class PackSet implements ArchivedParts {
   }
 }
 
-function endOf({ offset, length }: PartPlace): number {
+function endOf({ offset, length }: ChunkPlace): number {
   return offset + length;
 }

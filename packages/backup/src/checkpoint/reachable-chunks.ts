@@ -1,3 +1,4 @@
+import type { SnapshotStore } from '@smalti/core';
 import {
   DamagedPart,
   type Hasher,
@@ -7,22 +8,33 @@ import {
   reach,
   SmaltiError,
 } from '@smalti/core';
-import { RecentNames } from './recent-names.ts';
 
 /** The number of chunks requested at once. Together with the maximum chunk size, this number bounds the memory of a Merkle tree walk. */
-const MAX_BATCH_PARTS = 64;
+const MAX_BATCH_CHUNKS = 64;
 
-/** The source of a checkpoint's chunks (parts), e.g. a `SnapshotStore` wrapped by {@link partsOf}. */
-export interface PartSource {
+/** How many names are remembered: about 2 MiB of them. */
+const NAME_SLOTS = 16 * 1024;
+
+/** The source of a checkpoint's chunks, e.g. a `SnapshotStore` wrapped by {@link chunksOf}. */
+export interface ChunkSource {
   /** Returns the bytes of each chunk in order, with null for a missing or corrupt chunk. Called with at most 64 names. */
   get(names: readonly PartName[]): Promise<readonly (Uint8Array | null)[]>;
 }
 
+/** Adapts a store as the source of a backup's chunks. */
+export function chunksOf(store: SnapshotStore): ChunkSource {
+  const get = (name: PartName): Promise<Uint8Array | null> =>
+    new Promise((resolve, reject) => {
+      store.get(name, (error, bytes) => (error === null ? resolve(bytes) : reject(error)));
+    });
+  return { get: (names) => Promise.all(names.map(get)) };
+}
+
 /** A checkpoint to back up. */
-export interface ArchiveContent {
+export interface BackupContent {
   /** An agreed checkpoint. The caller must hold a lease on its root until the backup is complete. */
   readonly manifest: Manifest;
-  readonly parts: PartSource;
+  readonly parts: ChunkSource;
   readonly hasher: Hasher;
 }
 
@@ -35,13 +47,12 @@ export function requireAgreed({ agreed, anchor }: Manifest): void {
 
 /**
  * Yields the chunks reachable from the root, in batches. The root comes first, and every other chunk comes after a chunk that refers to it.
- * A chunk that
- * `isWanted` rejects is left out, but its descendants are still visited. A batch may be empty.
+ * A chunk that `isWanted` rejects is left out, but its descendants are still visited. A batch may be empty.
  *
- * @throws SmaltiError `STORAGE_CORRUPT` with `details.part` if a part is missing or corrupt.
+ * @throws SmaltiError `STORAGE_CORRUPT` with `details.part` if a chunk is missing or corrupt.
  */
-export async function* reachedParts(
-  { manifest, parts, hasher }: ArchiveContent,
+export async function* reachableChunks(
+  { manifest, parts: chunks, hasher }: BackupContent,
   isWanted: (name: PartName) => boolean = () => true,
 ): AsyncGenerator<readonly (readonly [PartName, Uint8Array])[], void> {
   const recent = new RecentNames();
@@ -50,13 +61,13 @@ export async function* reachedParts(
     let step: IteratorResult<ReachStep, void> = search.next();
     while (step.done !== true) {
       if ('get' in step.value) {
-        step = search.next(await readAll(parts, step.value.get));
+        step = search.next(await readAll(chunks, step.value.get));
         continue;
       }
       const names = [...new Set(step.value.names)];
-      for (let at = 0; at < names.length; at += MAX_BATCH_PARTS) {
-        const some = names.slice(at, at + MAX_BATCH_PARTS).filter(isWanted);
-        const read = some.length === 0 ? [] : await readAll(parts, some);
+      for (let at = 0; at < names.length; at += MAX_BATCH_CHUNKS) {
+        const some = names.slice(at, at + MAX_BATCH_CHUNKS).filter(isWanted);
+        const read = some.length === 0 ? [] : await readAll(chunks, some);
         yield read.map((bytes, i) => [some[i] as PartName, bytes]);
       }
       for (const name of names) recent.add(name);
@@ -69,16 +80,39 @@ export async function* reachedParts(
 }
 
 /** @throws SmaltiError `STORAGE_CORRUPT` if a chunk is missing. */
-export async function readAll(parts: PartSource, names: readonly PartName[]): Promise<readonly Uint8Array[]> {
-  const answers = await parts.get(names);
+export async function readAll(
+  chunks: ChunkSource,
+  names: readonly PartName[],
+): Promise<readonly Uint8Array[]> {
+  const answers = await chunks.get(names);
   return names.map((name, i) => answers[i] ?? refuse(name));
 }
 
-function refuse(part: PartName): never {
-  throw damaged(part, `chunk ${part}: it is missing`);
+function refuse(chunk: PartName): never {
+  throw damaged(chunk, `chunk ${chunk}: it is missing`);
 }
 
-function damaged(part: PartName, what: string, cause?: unknown): SmaltiError {
+function damaged(chunk: PartName, what: string, cause?: unknown): SmaltiError {
   const message = `the checkpoint cannot be backed up: ${what}; back up another node, or wait until this one has repaired it`;
-  return new SmaltiError('STORAGE_CORRUPT', message, { cause, details: { part } });
+  return new SmaltiError('STORAGE_CORRUPT', message, { cause, details: { part: chunk } });
+}
+
+/**
+ * A fixed-size cache of recently written chunk names. It has no false positives, and an evicted chunk is merely written again. Duplicate
+ * chunks are usually close together or rare.
+ */
+class RecentNames {
+  readonly #slots: (PartName | undefined)[] = new Array(NAME_SLOTS);
+
+  has(name: PartName): boolean {
+    return this.#slots[slotOf(name)] === name;
+  }
+
+  add(name: PartName): void {
+    this.#slots[slotOf(name)] = name;
+  }
+}
+
+function slotOf(name: PartName): number {
+  return Number.parseInt(name.slice(0, 8), 16) % NAME_SLOTS;
 }

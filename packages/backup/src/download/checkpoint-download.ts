@@ -3,7 +3,7 @@ import { type ArchiveClient, forEachConcurrently } from '../archive/archive-clie
 import { type ArchivedCheckpoint, listGenerations, packKey } from '../archive/layout.ts';
 import { readManifestObject } from '../archive/objects.ts';
 import { PackSet } from '../archive/pack-set.ts';
-import { fillTarget, type Target } from '../file/restore-backup.ts';
+import { fillTarget, type Target } from '../checkpoint/fill-target.ts';
 
 /** The approximate total size of the chunks that are in memory at once. */
 const BATCH_BYTES = 16 * 1024 * 1024;
@@ -101,8 +101,8 @@ export class CheckpointDownload {
     if (absent !== undefined) throw this.#damaged(`chunk ${absent} is in none of its packs`);
     const batch = new Map<PartName, Uint8Array>();
     await forEachConcurrently(this.#packs.plan(names, MAX_READ_BYTES), async (read) => {
-      const parts = await read.run(this.#signal);
-      for (const [i, name] of read.names.entries()) batch.set(name, this.#accept(name, parts[i] ?? null));
+      const chunks = await read.run(this.#signal);
+      for (const [i, name] of read.names.entries()) batch.set(name, this.#accept(name, chunks[i] ?? null));
     });
     return batch;
   }

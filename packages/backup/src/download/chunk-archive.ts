@@ -5,7 +5,7 @@ import { readManifestObject } from '../archive/objects.ts';
 import { PackSet } from '../archive/pack-set.ts';
 
 /** Returns an archive as a source of checkpoint chunks, for `StateSync.withArchive`. */
-export function partArchive(client: ArchiveClient): PartArchive {
+export function chunkArchive(client: ArchiveClient): PartArchive {
   return {
     async open(cluster, root, signal, progress) {
       const generations = await listGenerations(client, cluster, signal);

@@ -172,7 +172,7 @@ export class ArchivedHistory {
   /** Returns the ranges that can be restored from these checkpoints without cold storage, in ascending order. */
   ranges(checkpoints = this.checkpoints): RestorableRange[] {
     const ranges: RestorableRange[] = [];
-    const stretches = this.#stretches(checkpoints, this.#paths.flatMap(warmParts));
+    const stretches = this.#stretches(checkpoints, this.#paths.flatMap(warmRuns));
     for (const { from, to, segments } of stretches.sort((a, b) => byIndex(a.from, b.from))) {
       const last = ranges.at(-1);
       if (last === undefined || from.index > /* mark: range-end */ last.to.index)
@@ -386,11 +386,11 @@ function endOf({ last, lastTime, leadMs }: Segment): LogPoint {
 }
 
 /** Splits a path at its segments in cold storage. */
-function warmParts(path: Path): Path[] {
-  const parts: Segment[][] = [[]];
+function warmRuns(path: Path): Path[] {
+  const runs: Segment[][] = [[]];
   for (const segment of path) {
-    if (segment.isCold) parts.push([]);
-    else parts.at(-1)?.push(segment);
+    if (segment.isCold) runs.push([]);
+    else runs.at(-1)?.push(segment);
   }
-  return parts.filter(({ length }) => length > 0);
+  return runs.filter(({ length }) => length > 0);
 }

@@ -8,7 +8,7 @@ const FIRST_SLOTS = 1024;
  * A hash table from chunk names to file offsets, at about 24 bytes per chunk. It stores only a prefix of each name, so a lookup gives
  * candidates, which the caller must read and hash.
  */
-export class PartPlaces {
+export class ChunkOffsets {
   #tags = new Float64Array(FIRST_SLOTS);
   /**
    * Each slot holds a record's file offset, which is never 0, or 0 if the slot is free. The offset is negated once the chunk is marked

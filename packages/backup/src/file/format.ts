@@ -1,23 +1,13 @@
-import {
-  ByteReader,
-  ByteWriter,
-  cursor,
-  DecodeError,
-  fromHex,
-  type Hasher,
-  type Manifest,
-  toHex,
-  toPartName,
-} from '@smalti/core';
+import { fromHex, type Hasher, type PartName } from '@smalti/core';
 
 /*
- * The archive format, little-endian:
+ * The backup format, little-endian:
  *   magic      16 bytes: "smalti-backup\n" and the version, u16
  *   records    each: u32 length, u32 CRC-32 of length and payload, payload
  *     first      the manifest
- *     others     one part each, the root first; a part may occur more than once
- *   trailer    u32 zero, u32 CRC-32, u64 number of part records, u64 bytes of parts, and the 32-byte seal: a SHA-256
- *              chain over the manifest and the names of all parts in file order
+ *     others     one chunk each, the root first; a chunk may occur more than once
+ *   trailer    u32 zero, u32 CRC-32, u64 number of chunk records, u64 bytes of chunks, and the 32-byte seal: a SHA-256
+ *              chain over the manifest and the names of all chunks in file order
  */
 
 const MAGIC = new TextEncoder().encode('smalti-backup\n');
@@ -26,13 +16,12 @@ const VERSION = 1;
 
 export const MAGIC_BYTES = MAGIC.length + 2;
 export const RECORD_HEAD = 8;
-export const END_BYTES = RECORD_HEAD + 48;
+export const TRAILER_BYTES = RECORD_HEAD + 48;
 /** The maximum size of a record, which is enough for any chunk in any checkpoint format. */
 export const MAX_RECORD_BYTES = 512 * 1024;
-const MAX_MANIFEST_BYTES = 1024;
 
-/** The trailer of an archive. */
-export interface ArchiveEnd {
+/** The trailer of a backup. */
+export interface Trailer {
   readonly records: number;
   readonly bytes: number;
   readonly seal: Uint8Array;
@@ -45,7 +34,7 @@ export function encodeMagic(): Uint8Array {
   return bytes;
 }
 
-/** Returns the archive's version, or null if the bytes do not start with the magic. */
+/** Returns the backup's version, or null if the bytes do not start with the magic. */
 export function versionOf(bytes: Uint8Array): number | null {
   if (bytes.length < MAGIC_BYTES || !MAGIC.every((byte, i) => bytes[i] === byte)) return null;
   return viewOf(bytes).getUint16(MAGIC.length, true);
@@ -77,29 +66,8 @@ function crcOf(head: Uint8Array, bytes: Uint8Array, hasher: Hasher): number {
   return hasher.crc32(bytes, hasher.crc32(head.subarray(0, 4)));
 }
 
-export function encodeManifest(manifest: Manifest): Uint8Array {
-  const { anchor, root, format, bytes, agreed } = manifest;
-  const writer = new ByteWriter(128).varint(anchor.index).varint(anchor.term).raw(fromHex(root));
-  return writer
-    .varint(format)
-    .varint(bytes)
-    .u8(agreed ? 1 : 0)
-    .finish();
-}
-
-/** @throws DecodeError. */
-export function decodeManifest(bytes: Uint8Array): Manifest {
-  if (bytes.length > MAX_MANIFEST_BYTES) throw new DecodeError(`a manifest of ${bytes.length} bytes`, 0);
-  const reader = new ByteReader(bytes);
-  const [index, term] = [reader.varint(), reader.varint()];
-  const root = toPartName(toHex(reader.raw(32)));
-  const manifest = { root, format: reader.varint(), bytes: reader.varint(), agreed: reader.u8() === 1 };
-  reader.end();
-  return { anchor: cursor(term, index), ...manifest };
-}
-
-export function encodeEnd({ records, bytes, seal }: ArchiveEnd, hasher: Hasher): Uint8Array {
-  const end = new Uint8Array(END_BYTES);
+export function encodeTrailer({ records, bytes, seal }: Trailer, hasher: Hasher): Uint8Array {
+  const end = new Uint8Array(TRAILER_BYTES);
   const view = viewOf(end);
   view.setBigUint64(8, BigInt(records), true);
   view.setBigUint64(16, BigInt(bytes), true);
@@ -109,7 +77,7 @@ export function encodeEnd({ records, bytes, seal }: ArchiveEnd, hasher: Hasher):
 }
 
 /** Decodes the trailer's payload, which follows its record header. */
-export function decodeEnd(bytes: Uint8Array): ArchiveEnd {
+export function decodeTrailer(bytes: Uint8Array): Trailer {
   const view = viewOf(bytes);
   return {
     records: Number(view.getBigUint64(0, true)),
@@ -120,4 +88,23 @@ export function decodeEnd(bytes: Uint8Array): ArchiveEnd {
 
 function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+}
+
+/** A hash chain over a backup's chunks. Adding, removing or reordering a chunk changes the hash. */
+export class Seal {
+  readonly #hasher: Hasher;
+  #hash: Uint8Array;
+
+  constructor(manifest: Uint8Array, hasher: Hasher) {
+    this.#hasher = hasher;
+    this.#hash = hasher.sha256(manifest);
+  }
+
+  get bytes(): Uint8Array {
+    return this.#hash;
+  }
+
+  add(name: PartName): void {
+    this.#hash = this.#hasher.sha256(this.#hash, fromHex(name));
+  }
 }

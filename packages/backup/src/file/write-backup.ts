@@ -1,18 +1,18 @@
-import { type ArchiveContent, reachedParts, requireAgreed } from '../checkpoint/reachable-chunks.ts';
-import { encodeEnd, encodeMagic, encodeManifest, recordHead } from './format.ts';
-import { Seal } from './seal.ts';
+import { encodeManifest } from '../checkpoint/manifest.ts';
+import { type BackupContent, reachableChunks, requireAgreed } from '../checkpoint/reachable-chunks.ts';
+import { encodeMagic, encodeTrailer, recordHead, Seal } from './format.ts';
 
 /** The approximate size of each yielded piece, in bytes. */
 const PIECE_BYTES = 64 * 1024;
 
 /**
- * Streams an archive in pieces of about 64 KiB, which the caller owns. Chunks are read on demand, so the consumer sets the pace and memory
+ * Streams a backup in pieces of about 64 KiB, which the caller owns. Chunks are read on demand, so the consumer sets the pace and memory
  * does not grow with the checkpoint.
  *
  * @throws SmaltiError `STORAGE_RANGE` if the checkpoint is not agreed, or `STORAGE_CORRUPT` with `details.part` if a chunk is missing or
- *   corrupt. The output so far is then not a valid archive. Errors of `parts` are passed on.
+ *   corrupt. The output so far is then not a valid backup. Errors of `parts` are passed on.
  */
-export async function* writeArchive(content: ArchiveContent): AsyncGenerator<Uint8Array, void> {
+export async function* writeBackup(content: BackupContent): AsyncGenerator<Uint8Array, void> {
   const { manifest, hasher } = content;
   requireAgreed(manifest);
   const head = encodeManifest(manifest);
@@ -22,17 +22,17 @@ export async function* writeArchive(content: ArchiveContent): AsyncGenerator<Uin
   pieces.add(recordHead(head, hasher));
   pieces.add(head);
   let [records, bytes] = [0, 0];
-  for await (const batch of reachedParts(content)) {
-    for (const [name, part] of batch) {
-      pieces.add(recordHead(part, hasher));
-      pieces.add(part);
+  for await (const batch of reachableChunks(content)) {
+    for (const [name, chunk] of batch) {
+      pieces.add(recordHead(chunk, hasher));
+      pieces.add(chunk);
       seal.add(name);
       records += 1;
-      bytes += part.length;
+      bytes += chunk.length;
       if (pieces.length >= PIECE_BYTES) yield pieces.take();
     }
   }
-  pieces.add(encodeEnd({ records, bytes, seal: seal.bytes }, hasher));
+  pieces.add(encodeTrailer({ records, bytes, seal: seal.bytes }, hasher));
   yield pieces.take();
 }
 

@@ -10,7 +10,7 @@ import {
 import { checksumOf, encodeManifestObject, readManifestObject } from '../archive/objects.ts';
 import { type Pack, PackSet } from '../archive/pack-set.ts';
 import { PackWriter } from '../archive/pack-writer.ts';
-import { type PartSource, reachedParts, readAll, requireAgreed } from '../checkpoint/reachable-chunks.ts';
+import { type ChunkSource, reachableChunks, readAll, requireAgreed } from '../checkpoint/reachable-chunks.ts';
 import { byIndex, type LogPoint, pointOf } from '../history/claims.ts';
 import type { HistoryEvidence, OwnHistory } from '../history/own-history.ts';
 import {
@@ -59,7 +59,7 @@ export interface UploaderOptions {
 export interface Upload {
   /** An agreed checkpoint. The caller must hold a lease on its root until the upload ends. */
   readonly manifest: Manifest;
-  readonly parts: PartSource;
+  readonly parts: ChunkSource;
   readonly signal: AbortSignal;
   /** How far group time is ahead of calendar time, in milliseconds. Retention also keeps what is recent by the calendar. Default: 0. */
   readonly leadMs?: number;
@@ -146,8 +146,8 @@ export class ArchiveUploader {
     const unsubscribe = onAbort([given.signal], (reason) => finished.abort(reason));
     try {
       const { signal } = finished;
-      const { manifest, parts, leadMs = 0, leadAt, pace = async () => {} } = given;
-      const [bytes] = await readAll(parts, [manifest.root]);
+      const { manifest, parts: chunks, leadMs = 0, leadAt, pace = async () => {} } = given;
+      const [bytes] = await readAll(chunks, [manifest.root]);
       const root = openRoot(manifest.root, bytes as Uint8Array, this.#client.ports.hasher);
       const checkpointLeadMs = (await leadAt?.({ index: root.anchor.index, time: root.time })) ?? leadMs;
       return await this.#upload(root, { ...given, pace, leadMs, checkpointLeadMs, signal });
@@ -303,7 +303,10 @@ export class ArchiveUploader {
   }
 
   /** Writes the chunks that the generation lacks. Returns the packs that the checkpoint needs. */
-  async #writePacks(generation: Generation, { manifest, parts, signal, pace }: Settled): Promise<Pack[]> {
+  async #writePacks(
+    generation: Generation,
+    { manifest, parts: chunks, signal, pace }: Settled,
+  ): Promise<Pack[]> {
     const client = this.#client;
     const { hasher } = client.ports;
     const stored = this.#packs;
@@ -311,13 +314,13 @@ export class ArchiveUploader {
     const writer = new PackWriter(client, name, stored, this.#options.packBytes, signal);
     const needed = new Set<Pack>();
     // Walk the whole Merkle tree, because an interrupted upload may have stored inner nodes without their leaves.
-    const batches = reachedParts({ manifest, parts, hasher }, (part) => {
-      const pack = stored.packOf(part);
+    const batches = reachableChunks({ manifest, parts: chunks, hasher }, (chunk) => {
+      const pack = stored.packOf(chunk);
       if (pack !== undefined) needed.add(pack);
-      return pack === undefined && !writer.has(part);
+      return pack === undefined && !writer.has(chunk);
     });
     for await (const batch of batches) {
-      for (const [part, bytes] of batch) await writer.add(part, bytes);
+      for (const [chunk, bytes] of batch) await writer.add(chunk, bytes);
       await pace();
       signal.throwIfAborted();
     }

@@ -151,7 +151,7 @@ export class LogUploader {
     const checkpoints = generations.flatMap((each) => (each.cold.size > 0 ? [] : each.checkpoints));
     const segments = await listSegments(this.#client, cluster, signal);
     const paths = pathsOf(segments)
-      .flatMap((path) => [path, this.#knownPartOf(path)])
+      .flatMap((path) => [path, this.#knownPrefixOf(path)])
       .filter((path) => path.length > 0 && endsOf(path).tip.last <= log.commit)
       .sort((a, b) => endsOf(b).tip.last - endsOf(a).tip.last);
     const start = this.#startOf(checkpoints)?.anchor.index ?? 0;
@@ -179,7 +179,7 @@ export class LogUploader {
   }
 
   /** Returns the path up to the last segment that this node recognizes. A copy of the cluster may have continued it from there. */
-  #knownPartOf(path: Path): Path {
+  #knownPrefixOf(path: Path): Path {
     const known = new Set([...this.#path.map(({ id }) => id), ...this.#source.checkpoints().map(shortName)]);
     return path.slice(
       0,

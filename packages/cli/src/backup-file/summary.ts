@@ -1,4 +1,4 @@
-import type { VerifiedArchive } from '@smalti/backup';
+import type { VerifiedBackup } from '@smalti/backup';
 
 /** The machine-readable summary of a backup. */
 export interface BackupSummary {
@@ -30,7 +30,7 @@ export interface BackupSummary {
 
 export function summaryOf(
   file: string,
-  { root, parts, bytes }: Pick<VerifiedArchive, 'root' | 'parts' | 'bytes'>,
+  { root, parts, bytes }: Pick<VerifiedBackup, 'root' | 'parts' | 'bytes'>,
 ): BackupSummary {
   const { cluster, group, anchor, time, machine } = root;
   const sections = root.sections.map(({ name, items, bytes: all }) => [name, { items, bytes: all }] as const);

@@ -1,4 +1,4 @@
-import { type VerifiedArchive, verifyArchive } from '@smalti/backup';
+import { type VerifiedBackup, verifyBackup } from '@smalti/backup';
 import { decodeMachineVersion, EntryKind, payloadOf } from '@smalti/core';
 import { nodeHasher } from '@smalti/platform-node';
 import { BackupFile, type Stdin } from '../backup-file/backup-file.ts';
@@ -122,9 +122,9 @@ async function download(settings: BackupSettings, into: BackupFile, output: Outp
   return { failure, stale: false };
 }
 
-function verify(source: BackupFile, json: boolean, output: Output): Promise<VerifiedArchive> {
+function verify(source: BackupFile, json: boolean, output: Output): Promise<VerifiedBackup> {
   return withProgress('verifying', json ? null : output, (progress) =>
-    verifyArchive(source, { hasher: nodeHasher, progress }),
+    verifyBackup(source, { hasher: nodeHasher, progress }),
   );
 }
 

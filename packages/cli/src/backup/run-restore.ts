@@ -1,4 +1,4 @@
-import { type RestorePoint, restoreArchive, type Target } from '@smalti/backup';
+import { type RestorePoint, restoreBackup, type Target } from '@smalti/backup';
 import {
   type CheckpointRoot,
   decodeMachineVersion,
@@ -93,7 +93,7 @@ export async function runRestore(
               );
               return target;
             })
-          : restoreArchive(source, { hasher: nodeHasher, progress, begin }),
+          : restoreBackup(source, { hasher: nodeHasher, progress, begin }),
       );
       if (source instanceof BackupFile) await writeLog(settings, restored, () => {});
     } finally {

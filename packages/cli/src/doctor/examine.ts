@@ -1,7 +1,7 @@
 import type { Dirent } from 'node:fs';
 import { access, readdir, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { ArchiveReader, verifyArchive } from '@smalti/backup';
+import { BackupReader, verifyBackup } from '@smalti/backup';
 import { SmaltiError } from '@smalti/core';
 import { byName, type Plugins, UsageError } from '@smalti/node/internal';
 import { nodeHasher } from '@smalti/platform-node';
@@ -139,7 +139,7 @@ async function isBackup(file: string): Promise<boolean> {
   const source = await BackupFile.open(file).catch(() => null);
   if (source === null) return false;
   try {
-    await ArchiveReader.open(source, nodeHasher);
+    await BackupReader.open(source, nodeHasher);
     return true;
   } catch (error) {
     return error instanceof SmaltiError && error.code !== 'STORAGE_FOREIGN';
@@ -152,7 +152,7 @@ async function verify(file: string, section: Section): Promise<BackupSummary> {
   const source = await BackupFile.open(file);
   try {
     const verified = await section(`verifying ${file}`, (progress) =>
-      verifyArchive(source, { hasher: nodeHasher, progress }),
+      verifyBackup(source, { hasher: nodeHasher, progress }),
     );
     return summaryOf(file, verified);
   } finally {

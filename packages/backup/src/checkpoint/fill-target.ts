@@ -1,0 +1,36 @@
+import type { Manifest, PartName, SmaltiError, SnapshotStore, StoreCallback } from '@smalti/core';
+
+/** The checkpoint that a new cluster begins with. */
+export interface NewCheckpoint {
+  readonly manifest: Manifest;
+  /** The new root, and any other reachable chunks that the backup does not contain. */
+  readonly parts: ReadonlyMap<PartName, Uint8Array>;
+}
+
+/** The destination of a restore. */
+export interface Target {
+  /** An empty store. */
+  readonly store: SnapshotStore;
+  readonly checkpoint: NewCheckpoint;
+}
+
+/** Stores the batches, and then commits the target's checkpoint. */
+export async function fillTarget(
+  { store, checkpoint }: Target,
+  batches: AsyncIterable<ReadonlyMap<PartName, Uint8Array>>,
+): Promise<void> {
+  const lease = store.lease(null, Number.POSITIVE_INFINITY);
+  try {
+    for await (const batch of batches) await settled((done) => store.put(batch, done));
+    await settled((done) => store.put(checkpoint.parts, done));
+    await settled((done) => store.commit(checkpoint.manifest, done));
+  } finally {
+    lease.release();
+  }
+}
+
+function settled(submit: (done: StoreCallback) => void): Promise<void> {
+  return new Promise((resolve, reject) => {
+    submit((error: SmaltiError | null) => (error === null ? resolve() : reject(error)));
+  });
+}
