@@ -1,4 +1,3 @@
-import type { SnapshotStore } from '@smalti/core';
 import {
   DamagedPart,
   type Hasher,
@@ -7,6 +6,7 @@ import {
   type ReachStep,
   reach,
   SmaltiError,
+  type SnapshotStore,
 } from '@smalti/core';
 
 /** The number of chunks requested at once. Together with the maximum chunk size, this number bounds the memory of a Merkle tree walk. */
@@ -80,11 +80,8 @@ export async function* reachableChunks(
 }
 
 /** @throws SmaltiError `STORAGE_CORRUPT` if a chunk is missing. */
-export async function readAll(
-  chunks: ChunkSource,
-  names: readonly PartName[],
-): Promise<readonly Uint8Array[]> {
-  const answers = await chunks.get(names);
+export async function readAll(from: ChunkSource, names: readonly PartName[]): Promise<readonly Uint8Array[]> {
+  const answers = await from.get(names);
   return names.map((name, i) => answers[i] ?? refuse(name));
 }
 

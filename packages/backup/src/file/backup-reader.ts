@@ -1,7 +1,6 @@
 import { DecodeError, type Hasher, type Manifest, nameOfPart, type PartName } from '@smalti/core';
 import { decodeManifest } from '../checkpoint/manifest.ts';
-import type { ByteSource } from './byte-source.ts';
-import { damagedBackup, notABackup, ReadAhead, unknownVersion } from './byte-source.ts';
+import { type ByteSource, damagedBackup, notABackup, ReadAhead, unknownVersion } from './byte-source.ts';
 import {
   decodeTrailer,
   isKnownVersion,

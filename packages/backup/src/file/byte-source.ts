@@ -1,5 +1,4 @@
-import type { Hasher } from '@smalti/core';
-import { SmaltiError } from '@smalti/core';
+import { type Hasher, SmaltiError } from '@smalti/core';
 
 /** Random access to a backup, such as a file or bytes in memory. */
 export interface ByteSource {

@@ -10,8 +10,7 @@ import {
   verifyCheckpoint,
 } from '@smalti/core';
 import { BackupReader } from './backup-reader.ts';
-import type { ByteSource, ReadOptions } from './byte-source.ts';
-import { damagedBackup, ReadAhead } from './byte-source.ts';
+import { type ByteSource, damagedBackup, ReadAhead, type ReadOptions } from './byte-source.ts';
 import { ChunkOffsets } from './chunk-offsets.ts';
 import { lengthIn, MAX_RECORD_BYTES, RECORD_HEAD } from './format.ts';
 

@@ -303,10 +303,7 @@ export class ArchiveUploader {
   }
 
   /** Writes the chunks that the generation lacks. Returns the packs that the checkpoint needs. */
-  async #writePacks(
-    generation: Generation,
-    { manifest, parts: chunks, signal, pace }: Settled,
-  ): Promise<Pack[]> {
+  async #writePacks(generation: Generation, { manifest, parts, signal, pace }: Settled): Promise<Pack[]> {
     const client = this.#client;
     const { hasher } = client.ports;
     const stored = this.#packs;
@@ -314,7 +311,7 @@ export class ArchiveUploader {
     const writer = new PackWriter(client, name, stored, this.#options.packBytes, signal);
     const needed = new Set<Pack>();
     // Walk the whole Merkle tree, because an interrupted upload may have stored inner nodes without their leaves.
-    const batches = reachableChunks({ manifest, parts: chunks, hasher }, (chunk) => {
+    const batches = reachableChunks({ manifest, parts, hasher }, (chunk) => {
       const pack = stored.packOf(chunk);
       if (pack !== undefined) needed.add(pack);
       return pack === undefined && !writer.has(chunk);

@@ -1,5 +1,4 @@
-import type { AdminRequest } from '../requests/ask-node.ts';
-import { askNode, type Failure, type NodeAnswer } from '../requests/ask-node.ts';
+import { type AdminRequest, askNode, type Failure, type NodeAnswer } from '../requests/ask-node.ts';
 import type { AdminSettings } from '../settings/admin-settings.ts';
 
 /** The failures after which another node may succeed. */

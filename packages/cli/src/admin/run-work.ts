@@ -1,13 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { JobListing, JobsChanged, Listing, QueueListing, ScheduleListing } from '@smalti/node/view';
-import type { AdminRequest, Failure } from '../requests/ask-node.ts';
-import { type Body, listOf } from '../requests/ask-node.ts';
+import { type AdminRequest, type Body, type Failure, listOf } from '../requests/ask-node.ts';
 import { printFailure } from '../requests/print-failure.ts';
 import type { AdminSettings } from '../settings/admin-settings.ts';
 import type { ChangeCommand, ListCommand, WorkCommand } from '../settings/work-command.ts';
 import { jsonText, printable, printableLines } from '../terminal/format.ts';
-import type { Output } from '../terminal/output.ts';
-import { ExitCode } from '../terminal/output.ts';
+import { ExitCode, type Output } from '../terminal/output.ts';
 import { askAny } from './ask-any.ts';
 import { type MeasuredQueue, showChange, showListing } from './work-views.ts';
 

@@ -29,8 +29,7 @@ import { NewNode } from '../data-directory/new-node.ts';
 import { type MadeNode, startInstructions } from '../data-directory/start-instructions.ts';
 import { storeCall } from '../data-directory/store-call.ts';
 import type { RestoreSettings } from '../settings/backup-settings.ts';
-import type { Output } from '../terminal/output.ts';
-import { ExitCode } from '../terminal/output.ts';
+import { ExitCode, type Output } from '../terminal/output.ts';
 import { withProgress } from '../terminal/progress.ts';
 import { ArchiveSource, signal } from './archive-source.ts';
 

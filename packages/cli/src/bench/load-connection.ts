@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { type ConnectOptions, command, openSocket } from '../requests/redis-socket.ts';
+import { command, openSocket, type RedisAccess } from '../requests/redis-socket.ts';
 
 const LF = 10;
 
@@ -29,7 +29,7 @@ export class LoadConnection {
   }
 
   /** @throws Error if the connection or the authentication fails. */
-  static async open(address: string, { password, tls, timeoutMs }: ConnectOptions): Promise<LoadConnection> {
+  static async open(address: string, { password, tls, timeoutMs }: RedisAccess): Promise<LoadConnection> {
     const socket = await openSocket(address, tls, timeoutMs);
     const connection = new LoadConnection(socket);
     if (password === null) return connection;

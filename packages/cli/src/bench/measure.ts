@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import type { ConnectOptions } from '../requests/redis-socket.ts';
+import type { RedisAccess } from '../requests/redis-socket.ts';
 import { type BenchKeys, randomText } from './bench-keys.ts';
 import { Latencies } from './latencies.ts';
 import { LoadConnection } from './load-connection.ts';
@@ -35,7 +35,7 @@ const RECONNECT_DELAY_MS = 100;
 export async function measure(
   trial: Trial,
   addresses: readonly string[],
-  access: ConnectOptions,
+  access: RedisAccess,
   keys: BenchKeys,
   signal: AbortSignal,
 ): Promise<Measured> {
@@ -70,7 +70,7 @@ class LoadClient {
   readonly #keys: BenchKeys;
   readonly #value: string;
   readonly #addresses: readonly string[];
-  readonly #access: ConnectOptions;
+  readonly #access: RedisAccess;
   #connection: LoadConnection | null = null;
   #tries: number;
   #next: number;
@@ -80,7 +80,7 @@ class LoadClient {
     trial: Trial,
     keys: BenchKeys,
     addresses: readonly string[],
-    access: ConnectOptions,
+    access: RedisAccess,
   ) {
     this.#trial = trial;
     this.#keys = keys;

@@ -1,11 +1,10 @@
 import type { Failure } from '../requests/ask-node.ts';
 import { findNodes } from '../requests/find-nodes.ts';
 import { printFailure } from '../requests/print-failure.ts';
-import { type ConnectOptions, redisFailure } from '../requests/redis-socket.ts';
+import { type RedisAccess, redisFailure } from '../requests/redis-socket.ts';
 import type { BenchSettings } from '../settings/bench-settings.ts';
 import { showBytes, table } from '../terminal/format.ts';
-import type { Output } from '../terminal/output.ts';
-import { ExitCode } from '../terminal/output.ts';
+import { ExitCode, type Output } from '../terminal/output.ts';
 import { BenchKeys, randomText } from './bench-keys.ts';
 import { LoadConnection } from './load-connection.ts';
 import { type Measured, measure, type Trial, type Work } from './measure.ts';
@@ -99,7 +98,7 @@ function introduction(others: number, { count, prefix }: BenchKeys, trials: read
   );
 }
 
-async function openAny(addresses: readonly string[], access: ConnectOptions): Promise<LoadConnection> {
+async function openAny(addresses: readonly string[], access: RedisAccess): Promise<LoadConnection> {
   let last: unknown = null;
   for (const address of addresses) {
     try {

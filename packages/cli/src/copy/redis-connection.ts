@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { type ConnectOptions, command, openSocket } from '../requests/redis-socket.ts';
+import { command, openSocket, type RedisAccess } from '../requests/redis-socket.ts';
 
 /** A RESP2 reply. Strings are latin1, with one character for each byte. */
 export type Reply = string | number | null | readonly Reply[];
@@ -8,7 +8,7 @@ export type Reply = string | number | null | readonly Reply[];
 export class ReplyError extends Error {}
 
 /** The address of a server, and the credentials for it. */
-export interface RedisEndpoint extends ConnectOptions {
+export interface RedisEndpoint extends RedisAccess {
   readonly address: string;
   readonly user: string | null;
 }

@@ -1,6 +1,5 @@
 import type { DoctorSettings } from '../settings/doctor-settings.ts';
-import type { Output } from '../terminal/output.ts';
-import { ExitCode } from '../terminal/output.ts';
+import { ExitCode, type Output } from '../terminal/output.ts';
 import { withProgress } from '../terminal/progress.ts';
 import { examine } from './examine.ts';
 import { isWhole, showReport, verdictOf } from './show-report.ts';

@@ -17,8 +17,7 @@ import { NewNode } from '../data-directory/new-node.ts';
 import { startInstructions } from '../data-directory/start-instructions.ts';
 import { SurvivingNode } from '../data-directory/surviving-node.ts';
 import type { NewPlace, RecoverSettings } from '../settings/backup-settings.ts';
-import type { Output } from '../terminal/output.ts';
-import { ExitCode } from '../terminal/output.ts';
+import { ExitCode, type Output } from '../terminal/output.ts';
 import { type Findings, findingsOf, showFindings } from './findings.ts';
 import { callMembers, refuseRunning } from './running-members.ts';
 

@@ -1,7 +1,6 @@
 import { isWildcard, KEYSPACE_SIGNATURE, splitAddress } from '@smalti/node/internal';
 import type { BenchSettings } from '../settings/bench-settings.ts';
-import type { Failure } from './ask-node.ts';
-import { askNode } from './ask-node.ts';
+import { askNode, type Failure } from './ask-node.ts';
 
 const STATUS = { method: 'GET', path: '/status', body: null } as const;
 

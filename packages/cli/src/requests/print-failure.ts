@@ -1,6 +1,5 @@
 import { jsonText, printable } from '../terminal/format.ts';
-import type { Output } from '../terminal/output.ts';
-import { ExitCode } from '../terminal/output.ts';
+import { ExitCode, type Output } from '../terminal/output.ts';
 import type { Failure } from './ask-node.ts';
 
 /** Prints a failure, and returns the exit code. */

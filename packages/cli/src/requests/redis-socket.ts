@@ -4,7 +4,7 @@ import { type ClientTls, splitAddress } from '@smalti/node/internal';
 import type { Failure } from './ask-node.ts';
 
 /** The options for connecting and authenticating. */
-export interface ConnectOptions {
+export interface RedisAccess {
   readonly password: string | null;
   readonly tls: ClientTls | null;
   readonly timeoutMs: number;

@@ -1,7 +1,6 @@
 import { declaredMachine, type StartSettings } from '@smalti/node/internal';
 import { writeMarker } from '../local-cluster/marker.ts';
-import type { Output } from '../terminal/output.ts';
-import { ExitCode } from '../terminal/output.ts';
+import { ExitCode, type Output } from '../terminal/output.ts';
 import { takeOverSignals } from '../terminal/startup-signals.ts';
 import { prepare } from './prepare.ts';
 import { Supervisor } from './supervisor.ts';

@@ -1,13 +1,7 @@
 import { Bar } from './bar.ts';
 import type { Stage } from './bar-line.ts';
 import { showBytes } from './format.ts';
-import type { StatusLine } from './status-line.ts';
-
-/** Progress goes to the terminal's status line if there is one, and to standard error otherwise. */
-interface ProgressOutput {
-  error(text: string): void;
-  readonly statusLine?: StatusLine | undefined;
-}
+import type { Output } from './output.ts';
 
 /** Reports the amount that is done, by default in bytes, and the estimated total, which is 0 if it is unknown. `stage` replaces the label. */
 export type ProgressCallback = (done: number, all: number, stage?: string, unit?: Stage['unit']) => void;
@@ -21,7 +15,7 @@ const LINE_MS = 2_000;
  */
 export async function withProgress<T>(
   what: string,
-  output: ProgressOutput | null,
+  output: Pick<Output, 'error' | 'statusLine'> | null,
   work: (onProgress: ProgressCallback) => Promise<T>,
   now: () => number = () => performance.now(),
 ): Promise<T> {

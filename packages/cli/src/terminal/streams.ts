@@ -1,22 +1,13 @@
 import { fstatSync } from 'node:fs';
 import { type LogOutput, standardOutput } from './log-output.ts';
-import type { Output } from './output.ts';
-import { ExitCode } from './output.ts';
+import { ExitCode, type Output } from './output.ts';
 import { openStatusLine } from './status-line.ts';
+
+type Stream = Pick<LogOutput, 'write'>;
 
 /** Returns standard output and standard error for a command that fails if its result cannot be written. */
 export function standardStreams(): Output {
-  const { stdout, stderr } = process;
-  const statusLine = openStatusLine((text) => stderr.write(text));
-  const write = (stream: NodeJS.WriteStream, text: string): void => {
-    if (statusLine === undefined) stream.write(text);
-    else statusLine.above(() => stream.write(text));
-  };
-  const output: Output = {
-    out: (text) => write(stdout, text),
-    error: (text) => write(stderr, text),
-    statusLine,
-  };
+  const output = outputTo(process.stdout, process.stderr);
   process.stderr.on('error', () => {});
   process.stdout.on('error', ({ code }: NodeJS.ErrnoException) => {
     // A reader such as `head` may exit early once it has what it needs. That is not an error.
@@ -31,14 +22,16 @@ export function standardStreams(): Output {
 export function bufferedStreams(): Output {
   const error = buffered(2);
   // If both streams go to one file, they share a buffer so that the lines stay in order.
-  const out = isSameFile() ? error : buffered(1);
+  return outputTo(isSameFile() ? error : buffered(1), error);
+}
+
+function outputTo(out: Stream, error: Stream): Output {
   const statusLine = openStatusLine((text) => error.write(text));
-  if (statusLine === undefined) return { out: (text) => out.write(text), error: (text) => error.write(text) };
-  return {
-    out: (text) => statusLine.above(() => out.write(text)),
-    error: (text) => statusLine.above(() => error.write(text)),
-    statusLine,
+  const write = (stream: Stream, text: string): void => {
+    if (statusLine === undefined) stream.write(text);
+    else statusLine.above(() => stream.write(text));
   };
+  return { out: (text) => write(out, text), error: (text) => write(error, text), statusLine };
 }
 
 function buffered(descriptor: 1 | 2): LogOutput {
