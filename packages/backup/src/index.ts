@@ -10,9 +10,9 @@ export type {
   ChunkSource as PartSource,
 } from './checkpoint/reachable-chunks.ts';
 export {
-  chunksOf,
-  /** @deprecated Use `chunksOf`. */
-  chunksOf as partsOf,
+  chunkSourceOf,
+  /** @deprecated Use `chunkSourceOf`. */
+  chunkSourceOf as partsOf,
 } from './checkpoint/reachable-chunks.ts';
 export { CheckpointDownload } from './download/checkpoint-download.ts';
 export {

@@ -15,7 +15,7 @@ import { openChunks } from '@smalti/storage-chunks';
 import { MemorySnapshotStore } from '@smalti/storage-memory';
 import { describe, expect, it } from 'vitest';
 import {
-  chunksOf,
+  chunkSourceOf,
   type NewCheckpoint,
   type RestoreBackupOptions,
   restoreBackup,
@@ -113,7 +113,8 @@ async function backUp({ driven: store }: Place): Promise<Uint8Array> {
   const manifest = store.manifests().at(-1);
   if (manifest === undefined) throw new Error('there is a checkpoint');
   const pieces: Uint8Array[] = [];
-  for await (const piece of writeBackup({ manifest, parts: chunksOf(store), hasher })) pieces.push(piece);
+  for await (const piece of writeBackup({ manifest, parts: chunkSourceOf(store), hasher }))
+    pieces.push(piece);
   return Buffer.concat(pieces);
 }
 
@@ -183,7 +184,8 @@ for (const [title, make] of Object.entries(PLACES)) {
       const walk = verifyCheckpoint(checkpoint.manifest.root, hasher);
       let step = walk.next();
       while (step.done !== true) {
-        const answers = 'get' in step.value ? await chunksOf(place.driven).get(step.value.get) : undefined;
+        const answers =
+          'get' in step.value ? await chunkSourceOf(place.driven).get(step.value.get) : undefined;
         step = walk.next(answers);
       }
       expect(step.value.cluster).toBe(CLUSTER);

@@ -3,12 +3,12 @@ import { runAdmin } from './admin/run-admin.ts';
 import { runBackup, runVerify } from './backup/run-backup.ts';
 import { runRestore } from './backup/run-restore.ts';
 import { runBench } from './bench/run-bench.ts';
-import { forNodeUser } from './data-directory/directory-owner.ts';
+import { forNodeUser } from './data-directory/file-ownership.ts';
 import { runDoctor } from './doctor/run-doctor.ts';
 import { runNodeProcess } from './node/run-node.ts';
 import { runProgram } from './program/program.ts';
 import { runRecover, terminalPrompt } from './recover/run-recover.ts';
-import type { DataSettings } from './settings/config-module.ts';
+import type { NodeConfig } from './settings/config-module.ts';
 import { runStart } from './start/run-start.ts';
 import { ExitCode } from './terminal/output.ts';
 import { guardStartup } from './terminal/startup-signals.ts';
@@ -31,7 +31,7 @@ export async function runCommand(deps: NodeParts): Promise<void> {
   const output = standardStreams();
   const [, script = '', ...args] = process.argv;
   const program = [process.execPath, ...NODE_OPTIONS, ...process.execArgv, script];
-  const withPlugins = <Settings extends DataSettings>(settings: Settings): Settings => ({
+  const withPlugins = <Settings extends NodeConfig>(settings: Settings): Settings => ({
     ...settings,
     plugins: { ...deps.plugins, ...settings.plugins },
   });

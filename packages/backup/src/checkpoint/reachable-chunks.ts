@@ -15,14 +15,14 @@ const MAX_BATCH_CHUNKS = 64;
 /** How many names are remembered: about 2 MiB of them. */
 const NAME_SLOTS = 16 * 1024;
 
-/** The source of a checkpoint's chunks, e.g. a `SnapshotStore` wrapped by {@link chunksOf}. */
+/** The source of a checkpoint's chunks, e.g. a `SnapshotStore` wrapped by {@link chunkSourceOf}. */
 export interface ChunkSource {
   /** Returns the bytes of each chunk in order, with null for a missing or corrupt chunk. Called with at most 64 names. */
   get(names: readonly PartName[]): Promise<readonly (Uint8Array | null)[]>;
 }
 
 /** Adapts a store as the source of a backup's chunks. */
-export function chunksOf(store: SnapshotStore): ChunkSource {
+export function chunkSourceOf(store: SnapshotStore): ChunkSource {
   const get = (name: PartName): Promise<Uint8Array | null> =>
     new Promise((resolve, reject) => {
       store.get(name, (error, bytes) => (error === null ? resolve(bytes) : reject(error)));

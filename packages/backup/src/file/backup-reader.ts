@@ -1,6 +1,7 @@
 import { DecodeError, type Hasher, type Manifest, nameOfPart, type PartName } from '@smalti/core';
 import { decodeManifest } from '../checkpoint/manifest.ts';
-import { type ByteSource, damagedBackup, notABackup, ReadAhead, unknownVersion } from './byte-source.ts';
+import type { ByteSource } from './byte-source.ts';
+import { damagedBackup, notABackup, unknownVersion } from './errors.ts';
 import {
   decodeTrailer,
   isKnownVersion,
@@ -13,6 +14,7 @@ import {
   TRAILER_BYTES,
   versionOf,
 } from './format.ts';
+import { ReadAhead } from './read-ahead.ts';
 
 /** The read-ahead for sequential reading, in bytes. */
 const AHEAD_BYTES = 1024 * 1024;
@@ -28,14 +30,14 @@ export interface BackupChunk {
 /** Reads a backup from its beginning to its end, in bounded memory. Errors are those of `verifyBackup`. */
 export class BackupReader {
   readonly manifest: Manifest;
-  readonly #window: ReadAhead;
+  readonly #buffer: ReadAhead;
   readonly #source: ByteSource;
   readonly #hasher: Hasher;
   readonly #seal: Seal;
   #at: number;
 
-  private constructor(window: ReadAhead, source: ByteSource, hasher: Hasher, head: Uint8Array, at: number) {
-    this.#window = window;
+  private constructor(buffer: ReadAhead, source: ByteSource, hasher: Hasher, head: Uint8Array, at: number) {
+    this.#buffer = buffer;
     this.#source = source;
     this.#hasher = hasher;
     this.#seal = new Seal(head, hasher);
@@ -50,13 +52,13 @@ export class BackupReader {
 
   /** @throws SmaltiError `STORAGE_FOREIGN`, `STORAGE_VERSION`, `STORAGE_CORRUPT`. */
   static async open(source: ByteSource, hasher: Hasher): Promise<BackupReader> {
-    const window = new ReadAhead(source, AHEAD_BYTES);
-    const version = versionOf(await window.take(0, MAGIC_BYTES));
+    const buffer = new ReadAhead(source, AHEAD_BYTES);
+    const version = versionOf(await buffer.take(0, MAGIC_BYTES));
     if (version === null) throw notABackup(source);
     if (!isKnownVersion(version)) throw unknownVersion(source, version);
-    const head = await readRecord(window, source, MAGIC_BYTES, hasher);
+    const head = await readRecord(buffer, source, MAGIC_BYTES, hasher);
     if (head === null) throw damagedBackup(source, MAGIC_BYTES, 'it has no manifest');
-    return new BackupReader(window, source, hasher, head, MAGIC_BYTES + RECORD_HEAD + head.length);
+    return new BackupReader(buffer, source, hasher, head, MAGIC_BYTES + RECORD_HEAD + head.length);
   }
 
   /** Yields all chunks in file order. After the last chunk, verifies that no chunk was lost, added or replaced. Call it once. */
@@ -64,7 +66,7 @@ export class BackupReader {
     let [records, bytes] = [0, 0];
     for (;;) {
       const offset = this.#at;
-      const chunk = await readRecord(this.#window, this.#source, offset, this.#hasher);
+      const chunk = await readRecord(this.#buffer, this.#source, offset, this.#hasher);
       if (chunk === null) break;
       const name = nameOfPart(chunk, this.#hasher);
       this.#seal.add(name);
@@ -80,7 +82,7 @@ export class BackupReader {
     const refuse = (what: string): never => {
       throw damagedBackup(this.#source, this.#at, what);
     };
-    const raw = await this.#window.take(this.#at, TRAILER_BYTES);
+    const raw = await this.#buffer.take(this.#at, TRAILER_BYTES);
     if (raw.length < TRAILER_BYTES) refuse('it is truncated');
     if (!matchesHead(raw.subarray(0, RECORD_HEAD), raw.subarray(RECORD_HEAD), this.#hasher))
       refuse('checksum mismatch in its trailer');
@@ -97,17 +99,17 @@ export class BackupReader {
 
 /** Returns the payload of the record at `offset`, or null at the trailer. */
 async function readRecord(
-  window: ReadAhead,
+  buffer: ReadAhead,
   source: ByteSource,
   offset: number,
   hasher: Hasher,
 ): Promise<Uint8Array | null> {
-  const head = (await window.take(offset, RECORD_HEAD)).slice();
+  const head = (await buffer.take(offset, RECORD_HEAD)).slice();
   if (head.length < RECORD_HEAD) throw damagedBackup(source, offset, 'it is truncated');
   const length = lengthIn(head);
   if (length === 0) return null;
   if (length > MAX_RECORD_BYTES) throw damagedBackup(source, offset, `a record of ${length} bytes`);
-  const bytes = await window.take(offset + RECORD_HEAD, length);
+  const bytes = await buffer.take(offset + RECORD_HEAD, length);
   if (bytes.length < length) throw damagedBackup(source, offset, 'it is truncated within a chunk');
   if (!matchesHead(head, bytes, hasher)) throw damagedBackup(source, offset, 'checksum mismatch in a chunk');
   return bytes;

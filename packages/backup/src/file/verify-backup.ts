@@ -10,9 +10,11 @@ import {
   verifyCheckpoint,
 } from '@smalti/core';
 import { BackupReader } from './backup-reader.ts';
-import { type ByteSource, damagedBackup, ReadAhead, type ReadOptions } from './byte-source.ts';
+import type { ByteSource, ReadOptions } from './byte-source.ts';
 import { ChunkOffsets } from './chunk-offsets.ts';
+import { damagedBackup } from './errors.ts';
 import { lengthIn, MAX_RECORD_BYTES, RECORD_HEAD } from './format.ts';
+import { ReadAhead } from './read-ahead.ts';
 
 /** The result of verifying a backup. */
 export interface VerifiedBackup {
@@ -120,13 +122,13 @@ class ChunkLookup {
   readonly #source: ByteSource;
   readonly #offsets: ChunkOffsets;
   readonly #hasher: Hasher;
-  readonly #window: ReadAhead;
+  readonly #buffer: ReadAhead;
 
   constructor(source: ByteSource, offsets: ChunkOffsets, hasher: Hasher) {
     this.#source = source;
     this.#offsets = offsets;
     this.#hasher = hasher;
-    this.#window = new ReadAhead(source, AHEAD_BYTES);
+    this.#buffer = new ReadAhead(source, AHEAD_BYTES);
   }
 
   /** Returns a chunk's bytes and marks the chunk as reachable. Returns null if the backup lacks the chunk. */
@@ -155,7 +157,7 @@ class ChunkLookup {
   }
 
   async #read(offset: number, length: number): Promise<Uint8Array> {
-    const bytes = await this.#window.take(offset, length);
+    const bytes = await this.#buffer.take(offset, length);
     if (bytes.length < length) throw this.#changed(offset);
     return bytes;
   }

@@ -4,7 +4,7 @@ import {
   type BackupReport,
   backupReport,
 } from '@smalti/node/internal';
-import type { Body } from '../requests/ask-node.ts';
+import type { Body } from '../requests/http-request.ts';
 import { printable, showTime } from '../terminal/format.ts';
 
 /** Describes the backups in one line, followed by a line for each warning. Returns an empty string if no node is known to have an archive. */

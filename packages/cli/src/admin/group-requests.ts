@@ -1,4 +1,4 @@
-import type { AdminRequest } from '../requests/ask-node.ts';
+import type { AdminRequest } from '../requests/http-request.ts';
 import type { AdminSettings, GroupCommand } from '../settings/admin-settings.ts';
 
 /** Returns the HTTP request for a command. */

@@ -1,5 +1,5 @@
 import { BACKUPS_FAIL } from '@smalti/node/internal';
-import { type Body, listOf, type NodeAnswer } from '../requests/ask-node.ts';
+import { type Body, listOf, type NodeAnswer } from '../requests/http-request.ts';
 import { cell, NONE, showBytes, table, timeCell } from '../terminal/format.ts';
 import { showBackupStatus } from './backup-status.ts';
 import { isReachable, memberWarnings } from './member-warnings.ts';

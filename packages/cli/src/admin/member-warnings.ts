@@ -1,4 +1,4 @@
-import { type Body, listOf } from '../requests/ask-node.ts';
+import { type Body, listOf } from '../requests/http-request.ts';
 import { cell } from '../terminal/format.ts';
 
 /** Returns whether the reporting node considers the member reachable; null if the response has no such information. */

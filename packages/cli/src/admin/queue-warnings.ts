@@ -1,8 +1,8 @@
 import type { QueueListing, QueueSummary } from '@smalti/node/view';
-import { askNode, type Failure } from '../requests/ask-node.ts';
+import { type Failure, sendRequest } from '../requests/http-request.ts';
 import type { AdminSettings } from '../settings/admin-settings.ts';
 import { printable } from '../terminal/format.ts';
-import { stateOf, tableOf } from './work-views.ts';
+import { stateOf, tableOf } from './job-views.ts';
 
 /** `smalti status` stops reading pages at this many queues, or after this many requests. */
 const MAX_QUEUES = 20;
@@ -14,14 +14,14 @@ export type QueueWarnings =
   | { readonly failure: Failure };
 
 /** Returns null if the node has no such listing, because it runs an older release or a custom machine. */
-export async function askForQueueWarnings(
+export async function fetchQueueWarnings(
   address: string,
   settings: AdminSettings,
 ): Promise<QueueWarnings | null> {
   const queues: QueueSummary[] = [];
   for (let [query, requests] = ['', 1]; ; requests++) {
     const request = { method: 'GET', path: `/queues/attention${query}`, body: null } as const;
-    const answer = await askNode(address, request, settings, settings.timeoutMs);
+    const answer = await sendRequest(address, request, settings, settings.timeoutMs);
     if (!answer.ok) return answer.failure.code === 'NOT_FOUND' ? null : { failure: answer.failure };
     const { queues: found = [], next = null } = answer.body as Partial<QueueListing>;
     queues.push(...found);

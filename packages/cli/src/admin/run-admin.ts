@@ -1,22 +1,22 @@
-import { askNode, listOf, type NodeAnswer } from '../requests/ask-node.ts';
+import { listOf, type NodeAnswer, sendRequest } from '../requests/http-request.ts';
 import { failureLine, printFailure } from '../requests/print-failure.ts';
 import type { AdminSettings, GroupCommand } from '../settings/admin-settings.ts';
-import { isWorkCommand } from '../settings/work-command.ts';
+import { isJobCommand } from '../settings/job-command.ts';
 import { jsonText } from '../terminal/format.ts';
 import { ExitCode, type Output } from '../terminal/output.ts';
-import { askAny } from './ask-any.ts';
 import { requestOf } from './group-requests.ts';
 import { bestOf, showAudit, showMembers, showStatuses } from './group-views.ts';
-import { askForQueueWarnings, showQueueWarnings } from './queue-warnings.ts';
-import { runWork } from './run-work.ts';
+import { fetchQueueWarnings, showQueueWarnings } from './queue-warnings.ts';
+import { runJobCommand } from './run-job-command.ts';
+import { sendToAny } from './send-to-any.ts';
 
 /** Runs an operator's command against a running group, and prints the outcome. Returns the exit code. */
 export async function runAdmin(settings: AdminSettings, output: Output): Promise<number> {
   const { command } = settings;
-  if (isWorkCommand(command)) return runWork(command, settings, output);
+  if (isJobCommand(command)) return runJobCommand(command, settings, output);
   if (command.name === 'status') return queryAllNodes(command, settings, output, showStatuses);
   if (command.name === 'audit') return queryAllNodes(command, settings, output, showAudit);
-  const answer = await askAny(settings, requestOf(command, settings));
+  const answer = await sendToAny(settings, requestOf(command, settings));
   if (!answer.ok) return printFailure(answer.failure, settings.json, output);
   if (settings.json) output.out(jsonText(answer.body));
   else output.out(`${summary(command, answer.body)}${showMembers(answer.body)}`);
@@ -34,7 +34,7 @@ async function queryAllNodes(
   const { http, json, timeoutMs, started = [] } = settings;
   const request = requestOf(command, settings);
   const all = await Promise.all(
-    http.map(async (address) => [address, await askNode(address, request, settings, timeoutMs)] as const),
+    http.map(async (address) => [address, await sendRequest(address, request, settings, timeoutMs)] as const),
   );
   const members = membersIn(all);
   // Do not report a node of `smalti start` as missing if the group has removed it.
@@ -45,7 +45,7 @@ async function queryAllNodes(
   const best = bestOf(answers.flatMap(([, answer]) => (answer.ok ? [answer.body] : [])));
   const [asked = ''] = answers.find(([, answer]) => answer.ok && answer.body === best) ?? [];
   const warnings =
-    command.name === 'status' && best !== undefined ? await askForQueueWarnings(asked, settings) : null;
+    command.name === 'status' && best !== undefined ? await fetchQueueWarnings(asked, settings) : null;
   if (json) {
     const nodes = answers.map(([address, answer]) => ({
       http: address,

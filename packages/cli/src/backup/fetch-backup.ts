@@ -3,17 +3,17 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { invariant, onAbort } from '@smalti/core';
 import type { BackupFile } from '../backup-file/backup-file.ts';
 import {
-  askNode,
   authorizationOf,
   beginRequest,
   type Credentials,
   type Failure,
   failureOf,
   onceConnected,
+  sendRequest,
   unanswered,
   understand,
   unreachable,
-} from '../requests/ask-node.ts';
+} from '../requests/http-request.ts';
 import type { ProgressCallback } from '../terminal/progress.ts';
 
 /** A download fails if no data arrives for this long. */
@@ -54,7 +54,7 @@ export async function checkpointsOf(
   signal?: AbortSignal,
 ): Promise<{ readonly newest: CheckpointSize | null; readonly cutting: CheckpointSize | null } | null> {
   const request = { method: 'GET', path: '/status?digest=none', body: null, isForOperator: true } as const;
-  const answer = await askNode(address, request, credentials, timeoutMs, signal);
+  const answer = await sendRequest(address, request, credentials, timeoutMs, signal);
   if (!answer.ok && ['UNREACHABLE', 'NO_ANSWER'].includes(answer.failure.code)) return null;
   const { kept = [], cutting = null } = ((answer.ok && answer.body.checkpoints) || {}) as CheckpointsStatus;
   return { newest: kept.findLast(({ agreed }) => agreed) ?? null, cutting };

@@ -2,9 +2,8 @@ import { type VerifiedBackup, verifyBackup } from '@smalti/backup';
 import { decodeMachineVersion, EntryKind, payloadOf } from '@smalti/core';
 import { nodeHasher } from '@smalti/platform-node';
 import { BackupFile, type Stdin } from '../backup-file/backup-file.ts';
-import { openDestination, type Stdout } from '../backup-file/destination.ts';
 import { type BackupSummary, showSummary, summaryOf } from '../backup-file/summary.ts';
-import type { Failure } from '../requests/ask-node.ts';
+import type { Failure } from '../requests/http-request.ts';
 import { printFailure } from '../requests/print-failure.ts';
 import type { BackupSettings, VerifySettings } from '../settings/backup-settings.ts';
 import { showTime } from '../terminal/format.ts';
@@ -12,6 +11,7 @@ import { ExitCode, type Output } from '../terminal/output.ts';
 import { withProgress } from '../terminal/progress.ts';
 import { showList } from './archive-list.ts';
 import { type ArchivedState, ArchiveSource, signal } from './archive-source.ts';
+import { openDestination, type Stdout } from './destination.ts';
 import { type BackupRequest, checkpointsOf, fetchBackup } from './fetch-backup.ts';
 
 /** How long each node waits for a majority before an older checkpoint is considered. That is enough for an election. */

@@ -25,9 +25,9 @@ import {
 import { nodeHasher } from '@smalti/platform-node';
 import { appendArchived, type Founding, foundFrom, goOnFrom } from '@smalti/raft';
 import { BackupFile, type Stdin } from '../backup-file/backup-file.ts';
+import { awaitStore } from '../data-directory/await-store.ts';
 import { NewNode } from '../data-directory/new-node.ts';
 import { type MadeNode, startInstructions } from '../data-directory/start-instructions.ts';
-import { storeCall } from '../data-directory/store-call.ts';
 import type { RestoreSettings } from '../settings/backup-settings.ts';
 import { ExitCode, type Output } from '../terminal/output.ts';
 import { withProgress } from '../terminal/progress.ts';
@@ -129,7 +129,7 @@ function writeLog(
     }
   }
   return node.writeLog(async (log) => {
-    await storeCall((done) =>
+    await awaitStore((done) =>
       log.resetTo(checkpoint.manifest.anchor, checkpoint.hardState, checkpoint.birth, done),
     );
     if (!hasEntries(point)) return;

@@ -1,5 +1,5 @@
-import type { Failure } from '../requests/ask-node.ts';
 import { findNodes } from '../requests/find-nodes.ts';
+import type { Failure } from '../requests/http-request.ts';
 import { printFailure } from '../requests/print-failure.ts';
 import { type RedisAccess, redisFailure } from '../requests/redis-socket.ts';
 import type { BenchSettings } from '../settings/bench-settings.ts';

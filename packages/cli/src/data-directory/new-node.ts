@@ -21,11 +21,11 @@ import {
 } from '@smalti/node/internal';
 import { nodePlatform } from '@smalti/platform-node';
 import type { Founder } from '@smalti/raft';
-import type { DataSettings } from '../settings/config-module.ts';
-import { storeCall } from './store-call.ts';
+import type { NodeConfig } from '../settings/config-module.ts';
+import { awaitStore } from './await-store.ts';
 
 /** The identity and location of a new node. */
-export interface NewNodeSettings extends DataSettings {
+export interface NewNodeSettings extends NodeConfig {
   readonly data: string;
   readonly id: string;
   /** The address at which other nodes will reach the new node. */
@@ -74,12 +74,12 @@ export class NewNode {
       store = await stores.openCheckpoints(platform, { ...log.identity, group });
       const lost = [log, store].find(({ durable }) => durable === false);
       if (lost !== undefined) {
-        await storeCall((done) => store.close(done));
+        await awaitStore((done) => store.close(done));
         const message = `${lost.descriptor.name} keeps nothing after this command exits; configure a durable store`;
         throw new SmaltiError('BAD_OPTION', message);
       }
     } catch (error) {
-      await storeCall((done) => log.close(done));
+      await awaitStore((done) => log.close(done));
       await stores.release();
       throw error;
     }
@@ -93,14 +93,14 @@ export class NewNode {
 
   /** Opens the empty log, lets `work` initialize it, and closes it. */
   async writeLog(work: (log: GroupLog) => Promise<void>): Promise<void> {
-    const log = await storeCall<GroupLog>((done) => this.#log.openGroup(this.founder.group, done));
+    const log = await awaitStore<GroupLog>((done) => this.#log.openGroup(this.founder.group, done));
     await work(log);
-    await storeCall((done) => log.close(done));
+    await awaitStore((done) => log.close(done));
   }
 
   async close(): Promise<void> {
-    await storeCall((done) => this.store.close(done));
-    await storeCall((done) => this.#log.close(done));
+    await awaitStore((done) => this.store.close(done));
+    await awaitStore((done) => this.#log.close(done));
     await this.#stores.release();
   }
 }

@@ -18,7 +18,7 @@ import {
   successorOf,
 } from '@smalti/node/internal';
 import { findHolder } from '@smalti/platform-node';
-import { storeCall } from '../data-directory/store-call.ts';
+import { awaitStore } from '../data-directory/await-store.ts';
 import { LOG_FILES } from '../local-cluster/fresh.ts';
 import type { ProgressCallback } from '../terminal/progress.ts';
 import { damage, damageOf, type Finding, note } from './finding.ts';
@@ -136,7 +136,7 @@ async function examineDirectory(
 }
 
 async function closeAll(...stores: readonly (Pick<LogStore, 'close'> | null | undefined)[]): Promise<void> {
-  for (const store of stores) if (store != null) await storeCall((closed) => store.close(closed));
+  for (const store of stores) if (store != null) await awaitStore((closed) => store.close(closed));
 }
 
 function givenUp(directory: string, { cluster, data }: Successor): Finding {

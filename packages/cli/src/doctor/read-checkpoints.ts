@@ -15,7 +15,7 @@ import {
 import { CHECKPOINTS, type DirectoryStores, readStoreRecord } from '@smalti/node/internal';
 import { nodePlatform, openDisk } from '@smalti/platform-node';
 import { type ChunksOwner, findChunksOwner } from '@smalti/storage-chunks';
-import { storeCall } from '../data-directory/store-call.ts';
+import { awaitStore } from '../data-directory/await-store.ts';
 import { damage, damageOf, type Finding } from './finding.ts';
 import { findingsLogger, meaningOfCheckpoints } from './findings-logger.ts';
 
@@ -100,7 +100,7 @@ async function checkChunks(
   hasher: Hasher,
   intact: Set<PartName>,
 ): Promise<{ readonly chunks: number; readonly missing: number; readonly root: CheckpointRoot | null }> {
-  const get = (chunk: PartName) => storeCall<Uint8Array | null>((done) => store.get(chunk, done));
+  const get = (chunk: PartName) => awaitStore<Uint8Array | null>((done) => store.get(chunk, done));
   let [chunks, missing] = [0, 0];
   try {
     const search = reach(name, hasher, () => false);

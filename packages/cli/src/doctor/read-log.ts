@@ -19,7 +19,7 @@ import { type DirectoryStores, readStoreRecord } from '@smalti/node/internal';
 import { nodeHasher, nodePlatform, openDisk } from '@smalti/platform-node';
 import { findRemains, type Remains, wentBack } from '@smalti/raft';
 import { findWalOwner } from '@smalti/storage-wal';
-import { storeCall } from '../data-directory/store-call.ts';
+import { awaitStore } from '../data-directory/await-store.ts';
 import { damage, damageOf, type Finding, note } from './finding.ts';
 import { findingsLogger, meaningOfLog } from './findings-logger.ts';
 import { isOf, type ReadCheckpoints, rootIn } from './read-checkpoints.ts';
@@ -83,7 +83,7 @@ export async function readGroup(
   checkpoints: ReadCheckpoints | null,
   findings: Finding[],
 ): Promise<GroupReport | null> {
-  const log = await storeCall<GroupLog>((done) => store.openGroup(group, done));
+  const log = await awaitStore<GroupLog>((done) => store.openGroup(group, done));
   const own = isOf(checkpoints, group) ? checkpoints : null;
   try {
     if (log.last.index === 0) {
@@ -121,7 +121,7 @@ export async function readGroup(
     findings.push(damageOf(error));
     return null;
   } finally {
-    await storeCall((done) => log.close(done));
+    await awaitStore((done) => log.close(done));
   }
 }
 
@@ -148,7 +148,7 @@ async function readEntries(log: GroupLog, cluster: ClusterId, hasher: Hasher): P
   let newest = 0;
   for (let next = (log.base.index + 1) as Index; next <= log.last.index; ) {
     const from = next;
-    const entries = await storeCall<readonly Entry[]>((done) =>
+    const entries = await awaitStore<readonly Entry[]>((done) =>
       log.read(from, log.last.index, PAGE_BYTES, done),
     );
     for (const entry of entries) {

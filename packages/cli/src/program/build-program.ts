@@ -1,9 +1,7 @@
 import {
-  checked,
   defaultTextOf,
   type Flags,
   oddWordIn,
-  oneOf,
   SETTING_ROWS,
   SETTINGS,
   type Setting,
@@ -19,13 +17,8 @@ import { START_SETTINGS } from '../settings/start-settings.ts';
 import type { Output } from '../terminal/output.ts';
 import { addBackupCommands, type BackupCommand, CONFIG_FLAG } from './backup-commands.ts';
 import { addAdminCommands, addBenchCommand, addCopyCommands, repeatable } from './cluster-commands.ts';
-import { bashScript } from './completion/bash.ts';
-import { SHELLS, shapeOf } from './completion/command-shape.ts';
-import { fishScript } from './completion/fish.ts';
-import { zshScript } from './completion/zsh.ts';
+import { completionOf } from './completion/completion-of.ts';
 import { addTicketCommand, ticketOf } from './ticket-command.ts';
-
-const SCRIPTS = { bash: bashScript, zsh: zshScript, fish: fishScript } as const;
 
 type Run = (flags: Flags) => Promise<void>;
 
@@ -122,14 +115,6 @@ function addSettings(command: Command, keys: readonly SettingKey[]): Command {
 /** Converts Commander's option names to flag names: `keyFile` is spelled `key-file` on the command line and in the config file. */
 function byFlag(options: Readonly<Record<string, unknown>>): Record<string, unknown> {
   return Object.fromEntries(Object.entries(options).map(([name, value]) => [dashed(name), value]));
-}
-
-/**
- * Returns the completion script for a shell.
- * @throws UsageError if the shell is not supported.
- */
-function completionOf(program: Command, shell: string): string {
-  return SCRIPTS[checked('SHELL', shell, oneOf(SHELLS))](shapeOf(program));
 }
 
 /** A command of `smalti`, as its help describes it. */

@@ -1,7 +1,7 @@
 import { checks, type Flags } from '@smalti/node/internal';
 import type { Command } from 'commander';
 import type { AdminCommand } from '../settings/admin-settings.ts';
-import { DEFAULT_JOB_LIMIT, DEFAULT_LIST_LIMIT } from '../settings/work-command.ts';
+import { DEFAULT_JOB_LIMIT, DEFAULT_LIST_LIMIT } from '../settings/job-command.ts';
 
 type Run = (name: AdminCommand['name'], words: readonly string[], flags: Flags) => Promise<void>;
 

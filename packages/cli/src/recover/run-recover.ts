@@ -15,11 +15,11 @@ import { nodeHasher } from '@smalti/platform-node';
 import { findRemains, foundFromRemains, type Remains } from '@smalti/raft';
 import { NewNode } from '../data-directory/new-node.ts';
 import { startInstructions } from '../data-directory/start-instructions.ts';
-import { SurvivingNode } from '../data-directory/surviving-node.ts';
 import type { NewPlace, RecoverSettings } from '../settings/backup-settings.ts';
 import { ExitCode, type Output } from '../terminal/output.ts';
 import { type Findings, findingsOf, showFindings } from './findings.ts';
 import { callMembers, refuseRunning } from './running-members.ts';
+import { SurvivingNode } from './surviving-node.ts';
 
 /** Prompts the user and returns the answer; null if there is no terminal. */
 export type Ask = ((question: string) => Promise<string>) | null;

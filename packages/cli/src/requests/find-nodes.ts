@@ -1,6 +1,6 @@
 import { isWildcard, KEYSPACE_SIGNATURE, splitAddress } from '@smalti/node/internal';
 import type { BenchSettings } from '../settings/bench-settings.ts';
-import { askNode, type Failure } from './ask-node.ts';
+import { type Failure, sendRequest } from './http-request.ts';
 
 const STATUS = { method: 'GET', path: '/status', body: null } as const;
 
@@ -21,7 +21,7 @@ export async function findNodes(
   const credentials = { token: null, password, tls };
   const found = await Promise.all(
     http.map(async (address, i) => {
-      const answer = await askNode(address, STATUS, credentials, timeoutMs);
+      const answer = await sendRequest(address, STATUS, credentials, timeoutMs);
       if (!answer.ok) return answer.failure;
       const machine = answer.body.machine as { readonly signature?: unknown } | undefined;
       if (machine !== undefined && machine.signature !== KEYSPACE_SIGNATURE)

@@ -1,6 +1,6 @@
 import { jsonText, printable } from '../terminal/format.ts';
 import { ExitCode, type Output } from '../terminal/output.ts';
-import type { Failure } from './ask-node.ts';
+import type { Failure } from './http-request.ts';
 
 /** Prints a failure, and returns the exit code. */
 export function printFailure(failure: Failure, json: boolean, output: Output): number {

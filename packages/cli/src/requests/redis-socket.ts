@@ -1,7 +1,7 @@
 import { connect, type Socket } from 'node:net';
 import { connect as connectSecurely } from 'node:tls';
 import { type ClientTls, splitAddress } from '@smalti/node/internal';
-import type { Failure } from './ask-node.ts';
+import type { Failure } from './http-request.ts';
 
 /** The options for connecting and authenticating. */
 export interface RedisAccess {

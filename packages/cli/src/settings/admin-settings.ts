@@ -15,10 +15,10 @@ import {
 } from '@smalti/node/internal';
 import { START_DATA } from '../local-cluster/layout.ts';
 import { startedNodes } from '../local-cluster/marker.ts';
-import { isWorkName, type WorkCommand, workCommandOf } from './work-command.ts';
+import { isJobCommandName, type JobCommand, jobCommandOf } from './job-command.ts';
 
 /** An operator's command and its arguments. */
-export type AdminCommand = GroupCommand | WorkCommand;
+export type AdminCommand = GroupCommand | JobCommand;
 
 /** A command on the group and its members. */
 export type GroupCommand =
@@ -65,7 +65,7 @@ export function adminSettings(
   words: readonly string[],
   flags: Flags,
 ): AdminSettings {
-  const command = isWorkName(name) ? workCommandOf(name, words, flags) : commandOf(name, words, flags);
+  const command = isJobCommandName(name) ? jobCommandOf(name, words, flags) : commandOf(name, words, flags);
   return {
     command,
     ...accessSettings(flags),

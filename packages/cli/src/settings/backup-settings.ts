@@ -12,7 +12,7 @@ import {
   UsageError,
 } from '@smalti/node/internal';
 import { accessSettings } from './admin-settings.ts';
-import { type DataSettings, dataSettings } from './config-module.ts';
+import { type NodeConfig, nodeConfigOf } from './config-module.ts';
 import type { UsualSettings } from './new-node-flags.ts';
 import { restoreTargetOf } from './restore-target.ts';
 
@@ -75,7 +75,7 @@ export interface VerifySettings extends BackupSource {
 }
 
 /** The validated settings of `smalti restore`. */
-export interface RestoreSettings extends DataSettings, BackupSource {
+export interface RestoreSettings extends NodeConfig, BackupSource {
   readonly data: string;
   readonly id: string;
   /** The address that the new node will listen on; empty for a program without a peer port. */
@@ -98,7 +98,7 @@ export interface NewPlace {
 }
 
 /** The validated settings of `smalti recover`. */
-export interface RecoverSettings extends DataSettings {
+export interface RecoverSettings extends NodeConfig {
   /** The directory of the surviving node. */
   readonly data: string;
   /** The id of the surviving node. The new node gets the same id. */
@@ -151,7 +151,7 @@ export function restoreSettings(file: string | undefined, flags: Flags): Restore
     data: required(flags, 'data', checks.path, 'set the data directory of the new node'),
     ...identityOf(flags),
     ...usualOf(flags),
-    ...dataSettings(flags),
+    ...nodeConfigOf(flags),
     network: take(flags, 'network', checks.networkId, 'smalti'),
     json: take(flags, 'json', checks.flag, false),
   };
@@ -163,7 +163,7 @@ export function recoverSettings(directory: string, flags: Flags): RecoverSetting
   const keyFile = required(flags, 'key-file', checks.path, 'give the path of the file with the group key');
   return {
     data: checked('DIRECTORY', directory, checks.path),
-    ...dataSettings(flags),
+    ...nodeConfigOf(flags),
     ...usualOf(flags),
     id,
     network: take(flags, 'network', checks.networkId, 'smalti'),
@@ -177,7 +177,7 @@ export function recoverSettings(directory: string, flags: Flags): RecoverSetting
 
 /** Without an argument, the source is the archive in the node's configuration. */
 function backupSource(given: string | undefined, flags: Flags): BackupSource {
-  const archive = given === undefined ? dataSettings(flags).plugins?.archive : undefined;
+  const archive = given === undefined ? nodeConfigOf(flags).plugins?.archive : undefined;
   const location = given ?? flags.archive;
   if (location === undefined && archive === undefined) {
     throw new UsageError(

@@ -66,7 +66,7 @@ export async function withNodeConfig(
 }
 
 /** The node settings that a command needs to open a data directory. */
-export interface DataSettings {
+export interface NodeConfig {
   readonly plugins?: Plugins;
   readonly machine?: MachineFactory | MachineOpener;
   /** The file that these settings come from. */
@@ -74,7 +74,7 @@ export interface DataSettings {
 }
 
 /** @param flags the result of {@link withNodeConfig}, which has checked these values. */
-export function dataSettings({ plugins, machine, config }: Flags): DataSettings {
+export function nodeConfigOf({ plugins, machine, config }: Flags): NodeConfig {
   return {
     ...(plugins === undefined ? {} : { plugins: plugins as Plugins }),
     ...(machine === undefined ? {} : { machine: machine as MachineFactory | MachineOpener }),

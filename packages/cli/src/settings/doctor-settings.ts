@@ -1,8 +1,8 @@
 import { checked, checks, type Flags, take } from '@smalti/node/internal';
-import { type DataSettings, dataSettings } from './config-module.ts';
+import { type NodeConfig, nodeConfigOf } from './config-module.ts';
 
 /** The validated settings of `smalti doctor`. */
-export interface DoctorSettings extends DataSettings {
+export interface DoctorSettings extends NodeConfig {
   /** A data directory, a backup, or a folder of either. */
   readonly path: string;
   readonly json: boolean;
@@ -11,7 +11,7 @@ export interface DoctorSettings extends DataSettings {
 /** @throws UsageError. */
 export function doctorSettings(path: string, flags: Flags): DoctorSettings {
   return {
-    ...dataSettings(flags),
+    ...nodeConfigOf(flags),
     path: checked('PATH', path, checks.path),
     json: take(flags, 'json', checks.flag, false),
   };

@@ -1,6 +1,6 @@
 /** Collects the settings of `smalti restore` and `smalti recover` from the flags, and from what the operator has for `smalti node`. */
 import { type Environment, type Flags, SettingsSource } from '@smalti/node/internal';
-import { dataSettings, withNodeConfig } from './config-module.ts';
+import { nodeConfigOf, withNodeConfig } from './config-module.ts';
 
 const NODE_KEYS = ['id', 'data', 'listen', 'advertise', 'keyFile', 'network', 'group', 'archive'] as const;
 
@@ -37,7 +37,7 @@ export async function newNodeFlags(
 
 function isComplete(source: string | undefined, flags: Flags): boolean {
   const needed = ['id', 'key-file', ...(flags['dry-run'] ? [] : ['data', 'listen'])];
-  const hasSource = (source ?? flags.archive ?? dataSettings(flags).plugins?.archive) !== undefined;
+  const hasSource = (source ?? flags.archive ?? nodeConfigOf(flags).plugins?.archive) !== undefined;
   return hasSource && needed.every((name) => flags[name] !== undefined);
 }
 
@@ -50,7 +50,7 @@ function usualSettings(flags: Flags, environment: Environment): UsualSettings {
   return {
     ...(typeof network === 'string' ? { network } : {}),
     ...(typeof cluster === 'string' ? { cluster } : {}),
-    ...(has('archive') || dataSettings(flags).plugins?.archive ? { hasArchive: true } : {}),
+    ...(has('archive') || nodeConfigOf(flags).plugins?.archive ? { hasArchive: true } : {}),
     ...(has('http') ? { hasHttp: true } : {}),
     ...(has('resp') ? { hasResp: true } : {}),
     ...(flags.config !== undefined && (has('advertise') || has('bootstrap')) ? { isForOneNode: true } : {}),

@@ -1,7 +1,7 @@
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ArchiveClient, ArchiveUploader, chunksOf } from '@smalti/backup';
+import { ArchiveClient, ArchiveUploader, chunkSourceOf } from '@smalti/backup';
 import { machineOf, OLD_CLUSTER, TestCheckpoints } from '@smalti/fixtures/checkpoints';
 import { directoryArchive, nodePlatform } from '@smalti/platform-node';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -22,7 +22,11 @@ afterEach(() => rmSync(directory, { recursive: true }));
 async function upload(index: number, keys = index) {
   const checkpoints = new TestCheckpoints();
   const manifest = await checkpoints.keep(machineOf(keys), index);
-  return await new ArchiveUploader(client).upload({ manifest, parts: chunksOf(checkpoints.store), signal });
+  return await new ArchiveUploader(client).upload({
+    manifest,
+    parts: chunkSourceOf(checkpoints.store),
+    signal,
+  });
 }
 
 async function manifestKeys(): Promise<string[]> {

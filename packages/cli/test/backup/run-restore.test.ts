@@ -12,7 +12,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { chunksOf, writeBackup } from '@smalti/backup';
+import { chunkSourceOf, writeBackup } from '@smalti/backup';
 import {
   decodeGenesis,
   type GroupLog,
@@ -59,7 +59,7 @@ beforeEach(async () => {
   const old = new TestCheckpoints();
   const manifest = await old.keep(machineOf(400), 42);
   const pieces: Uint8Array[] = [];
-  for await (const piece of writeBackup({ manifest, parts: chunksOf(old.store), hasher: old.hasher }))
+  for await (const piece of writeBackup({ manifest, parts: chunkSourceOf(old.store), hasher: old.hasher }))
     pieces.push(piece);
   writeFileSync(settings.file, Buffer.concat(pieces));
 });
@@ -90,7 +90,7 @@ async function look() {
     let step = walk.next();
     while (step.done !== true) {
       if ('items' in step.value) items.push(...step.value.items);
-      step = walk.next('get' in step.value ? await chunksOf(store).get(step.value.get) : undefined);
+      step = walk.next('get' in step.value ? await chunkSourceOf(store).get(step.value.get) : undefined);
     }
     return { result: step.value, items };
   };

@@ -2,7 +2,7 @@ import { chownSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } fr
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { forNodeUser } from '../../src/data-directory/directory-owner.ts';
+import { forNodeUser } from '../../src/data-directory/file-ownership.ts';
 import { startInstructions } from '../../src/data-directory/start-instructions.ts';
 import { restoreSettings } from '../../src/settings/backup-settings.ts';
 import { newNodeFlags } from '../../src/settings/new-node-flags.ts';

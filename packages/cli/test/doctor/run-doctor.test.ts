@@ -12,7 +12,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { chunksOf, writeBackup } from '@smalti/backup';
+import { chunkSourceOf, writeBackup } from '@smalti/backup';
 import { THOROUGH } from '@smalti/config/thorough';
 import {
   type Entry,
@@ -257,7 +257,7 @@ describe('smalti doctor', () => {
     const manifest = await checkpoints.keep(machineOf(30), 42);
     const { hasher } = platform;
     const pieces: Uint8Array[] = [];
-    for await (const piece of writeBackup({ manifest, parts: chunksOf(checkpoints.inner), hasher }))
+    for await (const piece of writeBackup({ manifest, parts: chunkSourceOf(checkpoints.inner), hasher }))
       pieces.push(piece);
     const bytes = Buffer.concat(pieces);
     writeFileSync(join(dir, 'a backup'), bytes);

@@ -1,13 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { JobListing, JobsChanged, Listing, QueueListing, ScheduleListing } from '@smalti/node/view';
-import { type AdminRequest, type Body, type Failure, listOf } from '../requests/ask-node.ts';
+import { type AdminRequest, type Body, type Failure, listOf } from '../requests/http-request.ts';
 import { printFailure } from '../requests/print-failure.ts';
 import type { AdminSettings } from '../settings/admin-settings.ts';
-import type { ChangeCommand, ListCommand, WorkCommand } from '../settings/work-command.ts';
+import type { ChangeCommand, JobCommand, ListCommand } from '../settings/job-command.ts';
 import { jsonText, printable, printableLines } from '../terminal/format.ts';
 import { ExitCode, type Output } from '../terminal/output.ts';
-import { askAny } from './ask-any.ts';
-import { type MeasuredQueue, showChange, showListing } from './work-views.ts';
+import { type MeasuredQueue, showChange, showListing } from './job-views.ts';
+import { sendToAny } from './send-to-any.ts';
 
 const MAX_ROWS_PER_REQUEST = 100;
 
@@ -21,8 +21,8 @@ class RequestFailed extends Error {
 }
 
 /** Runs a command on queues, jobs, schedules or locks, and prints the outcome. Returns the exit code. */
-export async function runWork(
-  command: WorkCommand,
+export async function runJobCommand(
+  command: JobCommand,
   settings: AdminSettings,
   output: Output,
 ): Promise<number> {
@@ -138,7 +138,7 @@ function queryOf(parameters: Readonly<Record<string, string | number | null>>): 
 }
 
 async function send(settings: AdminSettings, request: Omit<AdminRequest, 'body'>): Promise<Body> {
-  const answer = await askAny(settings, { ...request, body: null, checkWith: 'audit' });
+  const answer = await sendToAny(settings, { ...request, body: null, checkWith: 'audit' });
   if (!answer.ok) throw new RequestFailed(answer.failure);
   return answer.body;
 }

@@ -20,8 +20,8 @@ import {
 } from '@smalti/node/internal';
 import { nodePlatform } from '@smalti/platform-node';
 import type { GroupStores } from '@smalti/raft';
-import type { DataSettings } from '../settings/config-module.ts';
-import { storeCall } from './store-call.ts';
+import { awaitStore } from '../data-directory/await-store.ts';
+import type { NodeConfig } from '../settings/config-module.ts';
 
 /** The data directory of a stopped node, opened read-only. Except in a dry run, it is locked against other processes. */
 export class SurvivingNode implements GroupStores {
@@ -49,7 +49,7 @@ export class SurvivingNode implements GroupStores {
    */
   static async open(
     settings: Omit<GroupNaming, 'signature'> &
-      DataSettings & { readonly id: string; readonly isDryRun: boolean },
+      NodeConfig & { readonly id: string; readonly isDryRun: boolean },
     keys: readonly Uint8Array[],
   ): Promise<SurvivingNode> {
     const platform = nodePlatform({ logger: silentLogger });
@@ -72,13 +72,13 @@ export class SurvivingNode implements GroupStores {
       if (group === undefined) {
         throw new SmaltiError('STORAGE_RANGE', `${data}: contains no log; give the data directory of a node`);
       }
-      const log = await storeCall<GroupLog>((done) => store.openGroup(group, done));
+      const log = await awaitStore<GroupLog>((done) => store.openGroup(group, done));
       const checkpoints = (await isThere(join(data, CHECKPOINTS)))
         ? await stores.openCheckpoints(platform, { ...store.identity, group })
         : null;
       return new SurvivingNode(store, log, checkpoints, stores);
     } catch (error) {
-      await storeCall((done) => store.close(done));
+      await awaitStore((done) => store.close(done));
       await stores.release();
       throw error;
     }
@@ -90,9 +90,9 @@ export class SurvivingNode implements GroupStores {
 
   async close(): Promise<void> {
     const { checkpoints } = this;
-    if (checkpoints !== null) await storeCall((done) => checkpoints.close(done));
-    await storeCall((done) => this.log.close(done));
-    await storeCall((done) => this.#store.close(done));
+    if (checkpoints !== null) await awaitStore((done) => checkpoints.close(done));
+    await awaitStore((done) => this.log.close(done));
+    await awaitStore((done) => this.#store.close(done));
     await this.#stores.release();
   }
 }

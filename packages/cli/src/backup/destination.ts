@@ -4,7 +4,7 @@ import { dirname, resolve } from 'node:path';
 import type { Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { syncFolder, UsageError } from '@smalti/node/internal';
-import { BackupFile, writeError } from './backup-file.ts';
+import { BackupFile, writeError } from '../backup-file/backup-file.ts';
 
 /** How long to wait for a named pipe to get a reader, and how often to check for a reader. */
 const READER_WAIT_MS = 5_000;

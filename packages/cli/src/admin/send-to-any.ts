@@ -1,4 +1,4 @@
-import { type AdminRequest, askNode, type Failure, type NodeAnswer } from '../requests/ask-node.ts';
+import { type AdminRequest, type Failure, type NodeAnswer, sendRequest } from '../requests/http-request.ts';
 import type { AdminSettings } from '../settings/admin-settings.ts';
 
 /** The failures after which another node may succeed. */
@@ -16,10 +16,10 @@ const ELSEWHERE: ReadonlySet<string> = new Set([
  * Tries the nodes in turn until one accepts the request. It moves to the next node only if the previous node certainly did nothing.
  * Most requests are safe to repeat, but an operator should inspect an unknown outcome.
  */
-export async function askAny(settings: AdminSettings, request: AdminRequest): Promise<NodeAnswer> {
+export async function sendToAny(settings: AdminSettings, request: AdminRequest): Promise<NodeAnswer> {
   let last: NodeAnswer | null = null;
   for (const address of settings.http) {
-    last = await askNode(address, request, settings, settings.timeoutMs);
+    last = await sendRequest(address, request, settings, settings.timeoutMs);
     if (last.ok) return last;
     const { failure } = last;
     // `NOT_FOUND` without a reason means that the node does not know the URL path.

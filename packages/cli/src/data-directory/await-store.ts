@@ -1,7 +1,7 @@
 import type { StoreCallback } from '@smalti/core';
 
 /** Wraps a callback-style store call in a promise. */
-export function storeCall<T = void>(submit: (done: StoreCallback<T>) => void): Promise<T> {
+export function awaitStore<T = void>(submit: (done: StoreCallback<T>) => void): Promise<T> {
   return new Promise((resolve, reject) => {
     submit((error, value) => (error === null ? resolve(value) : reject(error)));
   });

@@ -29,7 +29,7 @@ export type ChangeCommand =
       readonly state: string | null;
     };
 
-export type WorkCommand = ListCommand | ChangeCommand;
+export type JobCommand = ListCommand | ChangeCommand;
 
 const NAMES: readonly string[] = [
   'queues',
@@ -45,27 +45,23 @@ const NAMES: readonly string[] = [
   'delete-jobs',
   'run-schedule',
   'delete-schedule',
-] satisfies WorkCommand['name'][];
+] satisfies JobCommand['name'][];
 
 export const DEFAULT_JOB_LIMIT = 20;
 export const DEFAULT_LIST_LIMIT = 1_000;
 const MAX_LIST_LIMIT = 100_000;
 const MAX_SAMPLE_MS = 60_000;
 
-export function isWorkName(name: string): name is WorkCommand['name'] {
+export function isJobCommandName(name: string): name is JobCommand['name'] {
   return NAMES.includes(name);
 }
 
-export function isWorkCommand(command: { readonly name: string }): command is WorkCommand {
-  return isWorkName(command.name);
+export function isJobCommand(command: { readonly name: string }): command is JobCommand {
+  return isJobCommandName(command.name);
 }
 
 /** The node validates states and job ids. @throws UsageError */
-export function workCommandOf(
-  name: WorkCommand['name'],
-  words: readonly string[],
-  flags: Flags,
-): WorkCommand {
+export function jobCommandOf(name: JobCommand['name'], words: readonly string[], flags: Flags): JobCommand {
   const [first = '', ...ids] = words;
   const state = take<string | null>(flags, 'state', checks.text, null);
   const queue = take<string | null>(flags, 'queue', checks.text, null);

@@ -56,7 +56,7 @@ export interface Credentials {
 }
 
 /** Sends one request to one node, without retries. Never throws. */
-export function askNode(
+export function sendRequest(
   address: string,
   { method, path, body, isForOperator = false, checkWith }: AdminRequest,
   credentials: Credentials,

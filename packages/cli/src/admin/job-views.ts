@@ -13,7 +13,7 @@ import type {
   ScheduleListing,
   StoredScheduleListing,
 } from '@smalti/node/view';
-import type { ChangeCommand, ListCommand } from '../settings/work-command.ts';
+import type { ChangeCommand, ListCommand } from '../settings/job-command.ts';
 import { NONE, printable, printableLines, showBytes, showTime, table, timeCell } from '../terminal/format.ts';
 
 /** The number of characters of a job's data or error that fit into a table cell. */
