@@ -9,44 +9,34 @@ export {
   openServers,
 } from './embedded/open-servers.ts';
 export { type MetricWords, metricWords } from './metrics/metric-words.ts';
-export {
-  KvNode,
-  type LoadProtocols,
-  type NodeEvents,
-  type NodeParts,
-  type ProtocolDeps,
-  type ProtocolServer,
-  type Protocols,
-} from './node/index.ts';
+export { KvNode, type NodeEvents } from './node/kv-node.ts';
+export type { NodeParts } from './node/parts.ts';
+export type { LoadProtocols, ProtocolDeps, ProtocolServer, Protocols } from './node/protocols.ts';
 export type {
   CheckpointStoreContext,
   LogStoreContext,
   PluginFactory,
-  PluginStatus,
   Plugins,
   StoreContext,
   TransportContext,
   TransportHub,
-} from './plugins/index.ts';
+} from './plugins/kinds.ts';
+export type { PluginStatus } from './plugins/node-plugins.ts';
+export type { KvGroup, KvHandle, KvService, KvTracer, NodeService } from './service/kv-service.ts';
 export type {
   GroupOf,
   HandWrittenMachine,
-  KvGroup,
-  KvHandle,
-  KvService,
-  KvTracer,
   MachineContext,
   MachineFactory,
   MachineOpener,
   NodeMachine,
-  NodeService,
-} from './service/index.ts';
-export type { MemberSettings, NodeSettings, ServerLimits } from './settings/index.ts';
+} from './service/node-machine.ts';
 export { type SettingNames, settingNames } from './settings/schema.ts';
+export type { MemberSettings, NodeSettings, ServerLimits } from './settings/settings.ts';
 export type {
   OpenTelemetryAttributes,
   OpenTelemetryMeter,
   OpenTelemetrySpan,
   OpenTelemetryTracer,
-} from './telemetry/index.ts';
-export { type IssueTicketOptions, issueTicket } from './tickets/index.ts';
+} from './telemetry/open-telemetry.ts';
+export { type IssueTicketOptions, issueTicket } from './tickets/issue-ticket.ts';

@@ -8,7 +8,9 @@ import {
   type Timer,
 } from '@smalti/core';
 import type { GroupEvent, Platform } from '@smalti/raft';
-import type { AnyGroup, ArchiveStatus, KvCheckpoints } from '../service/index.ts';
+import type { ArchiveStatus } from '../service/archive-status.ts';
+import type { KvCheckpoints } from '../service/kv-checkpoints.ts';
+import type { AnyGroup } from '../service/node-machine.ts';
 import { type ArchiveCalendar, archiveCalendar, type CalendarDeps } from './archive-calendar.ts';
 import type { ArchiveMemory } from './archive-memory.ts';
 import { LogArchiver, type LogArchiverDeps } from './log-archiver.ts';

@@ -1,8 +1,7 @@
 import { open, readFile, rename, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock, Logger } from '@smalti/core';
-import { retryFileCall } from '@smalti/platform-node';
-import { syncFolder } from '../service/index.ts';
+import { retryFileCall, syncFolder } from '@smalti/platform-node';
 import { type AuditEntry, type AuditOrder, bounded, entryOf } from './audit-entry.ts';
 
 /** The audit file in a node's directory. It has one JSON entry per line, oldest first. */

@@ -1,14 +1,13 @@
 import type { GroupMeter, MeasuredGroup } from '@smalti/raft';
-import { allMetrics, keptDistributions, measure, NodeMetrics, Recorder } from '../metrics/index.ts';
-import { broadcastEvents, OnlineTracker } from '../node/index.ts';
-import type { KvTracer } from '../service/index.ts';
-import {
-  CommandTracer,
-  type MetricsSource,
-  type OpenTelemetryMeter,
-  type OpenTelemetryTracer,
-  reportMetrics,
-} from '../telemetry/index.ts';
+import { allMetrics, keptDistributions } from '../metrics/all-metrics.ts';
+import { measure, NodeMetrics } from '../metrics/node-metrics.ts';
+import { Recorder } from '../metrics/recorder.ts';
+import { broadcastEvents } from '../node/broadcast-events.ts';
+import { OnlineTracker } from '../node/online-tracker.ts';
+import type { KvTracer } from '../service/kv-service.ts';
+import { CommandTracer } from '../telemetry/command-tracer.ts';
+import type { OpenTelemetryMeter, OpenTelemetryTracer } from '../telemetry/open-telemetry.ts';
+import { type MetricsSource, reportMetrics } from '../telemetry/report-metrics.ts';
 import { VERSION } from '../version.ts';
 
 const OF_GROUPS = allMetrics.filter((metric) => metric.isOfGroup);

@@ -1,10 +1,11 @@
 import { NO_KEY, PORTLESS_ID } from '../node/portless.ts';
-import { isWildcard } from '../service/index.ts';
+import { isWildcard } from '../service/unreachable.ts';
 import { directoryOwner } from '../settings/directory-owner.ts';
-import { type GroupKeys, type MemberSettings, UsageError } from '../settings/index.ts';
-import { keysIn } from '../settings/key-file.ts';
+import { type GroupKeys, keysIn } from '../settings/key-file.ts';
 import { commonSettings, hostId, usesDiscovery } from '../settings/node-settings.ts';
+import type { MemberSettings } from '../settings/settings.ts';
 import { SettingsSource } from '../settings/settings-source.ts';
+import { UsageError } from '../settings/usage-error.ts';
 import type { MemberOptions, ServerOptions } from './generated/options.ts';
 
 /** The options that make sense only with a peer port. */

@@ -1,11 +1,12 @@
 import { type AnyStateMachine, SmaltiError } from '@smalti/core';
 import type { KvMachine } from '@smalti/keyspace';
 import { toLogger } from '@smalti/platform-node';
-import type { CallsTo } from '../gateway/index.ts';
-import { KvNode, type NodeParts } from '../node/index.ts';
+import type { CallsTo } from '../gateway/typed-calls.ts';
+import { KvNode } from '../node/kv-node.ts';
+import type { NodeParts } from '../node/parts.ts';
 import { storedId } from '../node/portless.ts';
-import { type AnyGroup, type GroupOf, isKeyspace } from '../service/index.ts';
-import { UsageError } from '../settings/index.ts';
+import { type AnyGroup, type GroupOf, isKeyspace } from '../service/node-machine.ts';
+import { UsageError } from '../settings/usage-error.ts';
 import type { MemberOptions } from './generated/options.ts';
 import { keysOf, memberSettings } from './member-options.ts';
 import { StartLogger, waitForGroup, waitForVersion } from './wait-for-group.ts';

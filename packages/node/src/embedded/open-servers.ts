@@ -1,8 +1,12 @@
 import type { KvMachine } from '@smalti/keyspace';
 import { type LoggerLike, toLogger } from '@smalti/platform-node';
-import { NodeMetrics } from '../metrics/index.ts';
-import { broadcastEvents, type NodeParts, NodeServers, OnlineTracker } from '../node/index.ts';
-import type { KvGroup, KvService, KvTraffic } from '../service/index.ts';
+import { NodeMetrics } from '../metrics/node-metrics.ts';
+import { broadcastEvents } from '../node/broadcast-events.ts';
+import { NodeServers } from '../node/node-servers.ts';
+import { OnlineTracker } from '../node/online-tracker.ts';
+import type { NodeParts } from '../node/parts.ts';
+import type { KvGroup, KvService } from '../service/kv-service.ts';
+import type { KvTraffic } from '../service/kv-traffic.ts';
 import { SETTINGS } from '../settings/schema.ts';
 import { SettingsSource } from '../settings/settings-source.ts';
 import { VERSION } from '../version.ts';

@@ -6,7 +6,7 @@ import {
   type KvTransaction,
   lighten,
 } from '@smalti/keyspace';
-import { type KvMemory, UNSHARED_FRACTION } from '../service/index.ts';
+import { type KvMemory, UNSHARED_FRACTION } from '../service/kv-memory.ts';
 
 /**
  * While a voter is out of memory, operations that must keep working may still grow the state by this fraction of the limit, and by at least

@@ -1,6 +1,9 @@
 import { SCRIPT_LIMITS } from '@smalti/keyspace';
-import { backupTrouble, CALL_ERROR_CODES, KEYSPACE_SIGNATURE, MAX_QUEUES_SCANNED } from '../service/index.ts';
+import { backupTrouble } from '../service/backup-report.ts';
+import { CALL_ERROR_CODES } from '../service/call-error-codes.ts';
 import type { ServerCounts } from '../service/kv-traffic.ts';
+import { KEYSPACE_SIGNATURE } from '../service/node-machine.ts';
+import { MAX_QUEUES_SCANNED } from '../service/queue-scan.ts';
 import { eventLoopDelaySeconds } from './event-loop-delay.ts';
 import type { HistogramMetric, Metric, NumberMetric, Reading, Unit } from './metric.ts';
 import type { Sample } from './recorder.ts';

@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import { abortedError, onAbort, SmaltiError } from '@smalti/core';
-import { type MemberSettings, settingName } from '../settings/index.ts';
+import { settingName } from '../settings/schema.ts';
+import type { MemberSettings } from '../settings/settings.ts';
 
 /** How long a start waits for an aborted one to release its directory and ports. */
 const MAX_RELEASE_WAIT_MS = 5_000;

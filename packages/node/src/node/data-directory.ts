@@ -1,7 +1,7 @@
 import { access, constants, mkdir, stat } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { SmaltiError } from '@smalti/core';
-import { syncFolder } from '../service/index.ts';
+import { syncFolder } from '@smalti/platform-node';
 
 /**
  * Checks that a directory can be used or created, without changing anything. The log store checks which node owns it.

@@ -8,10 +8,10 @@ import { openWal, type WalOptions } from '@smalti/storage-wal';
 import type {
   CheckpointStoreContext,
   LogStoreContext,
-  NodePlugins,
   PluginFactory,
   StoreContext,
-} from '../plugins/index.ts';
+} from '../plugins/kinds.ts';
+import type { NodePlugins } from '../plugins/node-plugins.ts';
 import { makeDirectory } from './data-directory.ts';
 import { DIVERGED } from './diverged-states.ts';
 import { NODE_LOCK } from './locked-directory.ts';

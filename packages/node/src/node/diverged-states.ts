@@ -2,8 +2,8 @@ import { type FileHandle, open, readdir, rename, rm, statfs } from 'node:fs/prom
 import { join, resolve } from 'node:path';
 import { partsOf, writeArchive } from '@smalti/backup';
 import { type Manifest, type PartName, SmaltiError, type SnapshotStore, type Timer } from '@smalti/core';
+import { syncFolder } from '@smalti/platform-node';
 import type { DivergedStateSaver, Platform } from '@smalti/raft';
-import { syncFolder } from '../service/index.ts';
 import { makeDirectory } from './data-directory.ts';
 
 /** The folder of a data directory that holds the states which diverged from the majority's. */

@@ -4,8 +4,9 @@ import { ArchiveClient, type ArchivedCluster, listClusters } from '@smalti/backu
 import { backoffMs, type CheckpointArchive, type Timer } from '@smalti/core';
 import type { Platform } from '@smalti/raft';
 import { isS3Url, openArchive } from '../archive/open-archive.ts';
-import { type KvEarlierBackups, showCommand } from '../service/index.ts';
-import type { AllSettings } from '../settings/index.ts';
+import type { KvEarlierBackups } from '../service/kv-service.ts';
+import { showCommand } from '../service/show-command.ts';
+import type { AllSettings } from '../settings/settings.ts';
 
 /** The delay before a failed listing is repeated starts at the minimum, and doubles up to the maximum. */
 const MIN_RETRY_MS = 1_000;

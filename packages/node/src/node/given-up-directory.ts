@@ -1,7 +1,7 @@
 import { lstat, open, readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { SmaltiError } from '@smalti/core';
-import { syncFolder } from '../service/index.ts';
+import { syncFolder } from '@smalti/platform-node';
 
 /** No node starts in a directory that contains this file. */
 export const GIVEN_UP = 'given-up';

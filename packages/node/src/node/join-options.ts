@@ -8,9 +8,9 @@ import {
 } from '@smalti/core';
 import { dnsDiscovery } from '@smalti/platform-node';
 import { autopilot, type CheckpointOptions, type JoinOptions, type Order } from '@smalti/raft';
-import type { NodePlugins } from '../plugins/index.ts';
-import type { AllSettings } from '../settings/index.ts';
-import { Ticket } from '../tickets/index.ts';
+import type { NodePlugins } from '../plugins/node-plugins.ts';
+import type { AllSettings } from '../settings/settings.ts';
+import { Ticket } from '../tickets/ticket.ts';
 import { NO_ADDRESS } from './portless.ts';
 import { BUILT_IN_SIGNATURE, strategies } from './strategies.ts';
 

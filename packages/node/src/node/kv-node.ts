@@ -11,35 +11,30 @@ import { type KvMachine, ScriptPreparer } from '@smalti/keyspace';
 import { inlineCompressor, NodeScheduler, nodeClock, nodePlatform, nodeRandom } from '@smalti/platform-node';
 import type { GroupEvent, JoinOptions, LeaveOptions, Order, Platform } from '@smalti/raft';
 import type { NodeArchive } from '../archive/node-archive.ts';
-import { AuditLog, type AuditOrder } from '../audit/index.ts';
-import { type CallsTo, gatewayOf, TypedCalls } from '../gateway/index.ts';
-import { backlogOf, type Heap, NodeMemory, processHeap } from '../memory/index.ts';
-import type { NodeMetrics } from '../metrics/index.ts';
+import type { AuditOrder } from '../audit/audit-entry.ts';
+import { AuditLog } from '../audit/audit-log.ts';
+import { gatewayOf } from '../gateway/gateway.ts';
+import { type CallsTo, TypedCalls } from '../gateway/typed-calls.ts';
+import { backlogOf } from '../memory/backlog.ts';
+import { type Heap, processHeap } from '../memory/heap.ts';
+import { NodeMemory } from '../memory/node-memory.ts';
+import type { NodeMetrics } from '../metrics/node-metrics.ts';
 import { ClusterOverview } from '../overview/cluster-overview.ts';
 import { CommandTimes } from '../overview/command-times.ts';
 import type { DiskUse } from '../overview/view.ts';
-import { NodePlugins } from '../plugins/index.ts';
+import { NodePlugins } from '../plugins/node-plugins.ts';
 import { serveSchedules } from '../schedules/schedule-service.ts';
-import {
-  type AnyGroup,
-  type GroupOf,
-  isKeyspace,
-  type KvRehearsal,
-  type KvService,
-  type KvTracer,
-  type KvTraffic,
-  type NodeService,
-} from '../service/index.ts';
-import { type AllSettings, type MemberSettings, settingName } from '../settings/index.ts';
+import type { KvRehearsal, KvService, KvTracer, NodeService } from '../service/kv-service.ts';
+import type { KvTraffic } from '../service/kv-traffic.ts';
+import { type AnyGroup, type GroupOf, isKeyspace } from '../service/node-machine.ts';
 import { usesDiscovery } from '../settings/node-settings.ts';
-import {
-  CommandTracer,
-  type OpenTelemetryMeter,
-  type OpenTelemetryTracer,
-  openTelemetryApi,
-  reportMetrics,
-} from '../telemetry/index.ts';
-import { brokerOf } from '../topics/index.ts';
+import { settingName } from '../settings/schema.ts';
+import type { AllSettings, MemberSettings } from '../settings/settings.ts';
+import { CommandTracer } from '../telemetry/command-tracer.ts';
+import type { OpenTelemetryMeter, OpenTelemetryTracer } from '../telemetry/open-telemetry.ts';
+import { openTelemetryApi } from '../telemetry/open-telemetry-api.ts';
+import { reportMetrics } from '../telemetry/report-metrics.ts';
+import { brokerOf } from '../topics/topic-broker.ts';
 import { VERSION } from '../version.ts';
 import { awaitAbortedStarts, recordAbortedStart } from './aborted-starts.ts';
 import { awaitedPeers } from './awaited-peers.ts';
@@ -232,7 +227,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
         if (isReal) await awaitAbortedStarts(settings, signal);
         checkDescriptor(node.machine.descriptor, 'state-machine');
         if (!deps.withoutMetrics)
-          node.metrics = new (await import('../metrics/index.ts')).NodeMetrics(
+          node.metrics = new (await import('../metrics/node-metrics.ts')).NodeMetrics(
             node as NodeService as KvService,
           );
         events.starting?.(node);

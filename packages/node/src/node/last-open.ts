@@ -2,8 +2,8 @@ import { appendFile, open, readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock, Timer } from '@smalti/core';
 import type { KvMachine } from '@smalti/keyspace';
+import { syncFolder } from '@smalti/platform-node';
 import type { GroupStatus } from '@smalti/raft';
-import { syncFolder } from '../service/index.ts';
 
 const FILE = 'last-open';
 const PRIVATE_LINE = 'private\n';

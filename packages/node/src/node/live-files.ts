@@ -1,6 +1,6 @@
 import { readFile, stat } from 'node:fs/promises';
 import type { Logger } from '@smalti/core';
-import { UsageError } from '../settings/index.ts';
+import { UsageError } from '../settings/usage-error.ts';
 
 /** How often the files are polled. */
 const POLL_INTERVAL_MS = 2_000;

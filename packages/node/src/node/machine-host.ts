@@ -10,8 +10,9 @@ import {
   SmaltiError,
 } from '@smalti/core';
 import { KvMachine } from '@smalti/keyspace';
-import type { MachineOpener } from '../service/index.ts';
-import { createMachine, type MemberSettings, markUsed, openMachine } from '../settings/index.ts';
+import type { MachineOpener } from '../service/node-machine.ts';
+import { createMachine, markUsed, openMachine } from '../settings/machine-setting.ts';
+import type { MemberSettings } from '../settings/settings.ts';
 import { makeDirectory } from './data-directory.ts';
 import type { InRoom } from './when-room.ts';
 

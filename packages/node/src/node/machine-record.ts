@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { SmaltiError } from '@smalti/core';
-import { retryFileCall } from '@smalti/platform-node';
-import { KEYSPACE_SIGNATURE, syncFolder } from '../service/index.ts';
+import { retryFileCall, syncFolder } from '@smalti/platform-node';
+import { KEYSPACE_SIGNATURE } from '../service/node-machine.ts';
 
 /**
  * The file that holds the signature of a custom state machine, because the log does not record which state machine wrote it. A node that

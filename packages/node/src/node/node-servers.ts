@@ -1,25 +1,19 @@
 import { type Logger, SmaltiError, type TicketValidator } from '@smalti/core';
 import { nodeClock } from '@smalti/platform-node';
-import {
-  Access,
-  decodeText,
-  isLoopback,
-  type KvTraffic,
-  type NodeService,
-  NodeTls,
-  usesKeyspace,
-} from '../service/index.ts';
-import {
-  type AllSettings,
-  certificateOf,
-  passwordsOf,
-  type SettingsOrigin,
-  settingName,
-  UsageError,
-} from '../settings/index.ts';
+import { Access, isLoopback } from '../service/access.ts';
+import { type NodeService, usesKeyspace } from '../service/kv-service.ts';
+import type { KvTraffic } from '../service/kv-traffic.ts';
+import { NodeTls } from '../service/node-tls.ts';
+import { decodeText } from '../service/text-encoding.ts';
+import { certificateOf } from '../settings/certificates.ts';
 import { requireTicketClaims } from '../settings/node-settings.ts';
+import { passwordsOf } from '../settings/passwords.ts';
+import { type SettingsOrigin, settingName } from '../settings/schema.ts';
+import type { AllSettings } from '../settings/settings.ts';
 import { checked } from '../settings/take.ts';
-import { JwtValidator, RemoteKeySet } from '../tickets/index.ts';
+import { UsageError } from '../settings/usage-error.ts';
+import { JwtValidator } from '../tickets/jwt-validator.ts';
+import { RemoteKeySet } from '../tickets/remote-key-set.ts';
 import { LiveFiles } from './live-files.ts';
 import type { LoadProtocols, ProtocolServer, ServedSettings } from './protocols.ts';
 

@@ -12,10 +12,13 @@ import {
 import { createNode, type Platform, type SmaltiNode } from '@smalti/raft';
 import { MemorySnapshotStore, memoryStore } from '@smalti/storage-memory';
 import type { WsTransport } from '@smalti/transport-ws';
-import { closeRefused, isHub, type NodePlugins, type TransportContext } from '../plugins/index.ts';
-import { KEYSPACE_SIGNATURE, type NodeTls } from '../service/index.ts';
-import { type MemberSettings, type SettingsOrigin, settingName } from '../settings/index.ts';
+import { isHub, type TransportContext } from '../plugins/kinds.ts';
+import { closeRefused, type NodePlugins } from '../plugins/node-plugins.ts';
+import { KEYSPACE_SIGNATURE } from '../service/node-machine.ts';
+import type { NodeTls } from '../service/node-tls.ts';
 import { MIN_KEY_BYTES } from '../settings/key-file.ts';
+import { type SettingsOrigin, settingName } from '../settings/schema.ts';
+import type { MemberSettings } from '../settings/settings.ts';
 import type { DirectoryStores } from './directory-stores.ts';
 import { otherMachine, recordedMachine, recordMachine } from './machine-record.ts';
 import type { NodeParts } from './parts.ts';

@@ -1,7 +1,7 @@
 import type { LogStore, SnapshotStore } from '@smalti/core';
 import type { Platform } from '@smalti/raft';
-import type { Heap } from '../memory/index.ts';
-import type { Plugins } from '../plugins/index.ts';
+import type { Heap } from '../memory/heap.ts';
+import type { Plugins } from '../plugins/kinds.ts';
 import type { LoadProtocols } from './protocols.ts';
 
 /** The dependencies that a program supplies to every node that it starts. */

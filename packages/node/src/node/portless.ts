@@ -2,8 +2,8 @@
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DEFAULT_BOND_LIMITS, SmaltiError, type Transport } from '@smalti/core';
-import { syncFolder } from '../service/index.ts';
-import type { GroupKeys } from '../settings/index.ts';
+import { syncFolder } from '@smalti/platform-node';
+import type { GroupKeys } from '../settings/key-file.ts';
 import { VERSION } from '../version.ts';
 
 /** The default id of a node without a peer port. */

@@ -1,7 +1,10 @@
 import type { Logger } from '@smalti/core';
 import type { ScriptEngine } from '@smalti/keyspace';
-import type { Access, KvService, NodeService, NodeTls, ServerCounts } from '../service/index.ts';
-import type { AllSettings } from '../settings/index.ts';
+import type { Access } from '../service/access.ts';
+import type { KvService, NodeService } from '../service/kv-service.ts';
+import type { ServerCounts } from '../service/kv-traffic.ts';
+import type { NodeTls } from '../service/node-tls.ts';
+import type { AllSettings } from '../settings/settings.ts';
 
 /** The settings that protocol servers read: addresses, credentials and limits. */
 export type ServedSettings = Pick<

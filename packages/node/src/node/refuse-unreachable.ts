@@ -1,6 +1,8 @@
 import type { Logger } from '@smalti/core';
-import { isWildcard, unreachable } from '../service/index.ts';
-import { type MemberSettings, settingName, UsageError } from '../settings/index.ts';
+import { isWildcard, unreachable } from '../service/unreachable.ts';
+import { settingName } from '../settings/schema.ts';
+import type { MemberSettings } from '../settings/settings.ts';
+import { UsageError } from '../settings/usage-error.ts';
 import { contentOf } from './locked-directory.ts';
 
 /**

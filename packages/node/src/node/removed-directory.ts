@@ -5,7 +5,7 @@
 import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { IDENTITY_FILE, UNFINISHED_IDENTITY_FILE } from '@smalti/core/steps';
-import { syncFolder } from '../service/index.ts';
+import { syncFolder } from '@smalti/platform-node';
 import { DIVERGED } from './diverged-states.ts';
 import { contentOf, lockDirectory, NODE_LOCK } from './locked-directory.ts';
 import { ID_FILE } from './portless.ts';

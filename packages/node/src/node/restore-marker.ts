@@ -1,9 +1,8 @@
 import { readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Logger, SmaltiError } from '@smalti/core';
-import { retryFileCall } from '@smalti/platform-node';
+import { retryFileCall, syncFolder } from '@smalti/platform-node';
 import type { RestoreRecord } from '@smalti/raft';
-import { syncFolder } from '../service/index.ts';
 
 /** The file that `smalti restore` and `smalti recover` leave in a data directory: `{"cluster":"ID","joined":["n2"]}`. */
 const FILE = 'restored';

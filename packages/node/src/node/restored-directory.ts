@@ -1,8 +1,7 @@
 import { access, mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { SmaltiError } from '@smalti/core';
-import { retryFileCall } from '@smalti/platform-node';
-import { syncFolder } from '../service/index.ts';
+import { retryFileCall, syncFolder } from '@smalti/platform-node';
 import { contentOf, lockDirectory, NODE_LOCK, type Release } from './locked-directory.ts';
 
 /* `smalti restore` and `smalti recover` build a data directory before a node starts in it. */

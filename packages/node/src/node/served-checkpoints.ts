@@ -1,7 +1,8 @@
 import { type Clock, invariant, SmaltiError } from '@smalti/core';
 import type { Platform } from '@smalti/raft';
 import { catchUpHint } from '../service/catch-up-hint.ts';
-import type { AnyGroup, KvCheckpoints } from '../service/index.ts';
+import type { KvCheckpoints } from '../service/kv-checkpoints.ts';
+import type { AnyGroup } from '../service/node-machine.ts';
 import type { WatchedLeases } from './watched-leases.ts';
 
 /** How often the progress of a requested checkpoint is checked. */

@@ -1,8 +1,7 @@
 import { open, readFile, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type GroupId, SmaltiError, type StoreIdentity } from '@smalti/core';
-import { retryFileCall } from '@smalti/platform-node';
-import { syncFolder } from '../service/index.ts';
+import { retryFileCall, syncFolder } from '@smalti/platform-node';
 
 /**
  * The file that records which store plugin wrote a directory. The built-in stores do not use it, because their `identity` file

@@ -3,8 +3,9 @@ import { type PartArchive, synchronous, wrongResult } from '@smalti/core';
 import { logReplay } from '@smalti/log-replay';
 import type { AnyStateSync } from '@smalti/raft';
 import { snapshotSync } from '@smalti/snapshot-sync';
-import type { NodePlugins } from '../plugins/index.ts';
-import { type SyncChoice, UsageError } from '../settings/index.ts';
+import type { NodePlugins } from '../plugins/node-plugins.ts';
+import type { SyncChoice } from '../settings/settings.ts';
+import { UsageError } from '../settings/usage-error.ts';
 
 /**
  * The signature of the built-in sync strategies. A node's group id is derived from this signature regardless of the configured

@@ -8,7 +8,7 @@ import type {
   SnapshotStore,
   StoreCallback,
 } from '@smalti/core';
-import type { KvLease } from '../service/index.ts';
+import type { KvLease } from '../service/kv-checkpoints.ts';
 
 /** A checkpoint lease and its expiry time, in milliseconds of the monotonic clock. */
 interface Held {

@@ -1,19 +1,11 @@
 import type { GroupEvent } from '@smalti/raft';
-import type { AuditEntry } from '../audit/index.ts';
-import {
-  ARCHIVE_REPORT,
-  archiveReport,
-  backupReport,
-  byName,
-  FOLLOWED,
-  followedMembers,
-  isKeyspace,
-  type KvGroup,
-  type KvOverview,
-  type NodeService,
-  WORKERS,
-  workerCountsOf,
-} from '../service/index.ts';
+import type { AuditEntry } from '../audit/audit-entry.ts';
+import { ARCHIVE_REPORT, archiveReport, backupReport } from '../service/backup-report.ts';
+import { FOLLOWED, followedMembers } from '../service/followed-members.ts';
+import type { KvGroup, KvOverview, NodeService } from '../service/kv-service.ts';
+import { byName } from '../service/name-order.ts';
+import { isKeyspace } from '../service/node-machine.ts';
+import { WORKERS, workerCountsOf } from '../service/worker-counts.ts';
 import { orderInWords } from './event-words.ts';
 import { nodeReport } from './node-report.ts';
 import { RecentEvents } from './recent-events.ts';

@@ -1,6 +1,6 @@
 import type { GroupEvent } from '@smalti/raft';
-import type { AuditEntry } from '../audit/index.ts';
-import { byName } from '../service/index.ts';
+import type { AuditEntry } from '../audit/audit-entry.ts';
+import { byName } from '../service/name-order.ts';
 import type { EventReport } from './view.ts';
 
 type Words = Omit<EventReport, 'time'>;

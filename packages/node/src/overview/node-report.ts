@@ -1,5 +1,7 @@
-import type { NodeService } from '../service/index.ts';
-import { archiveReport, backupTrouble, isKeyspace, nodeTrouble } from '../service/index.ts';
+import { archiveReport, backupTrouble } from '../service/backup-report.ts';
+import { nodeTrouble } from '../service/kv-memory.ts';
+import type { NodeService } from '../service/kv-service.ts';
+import { isKeyspace } from '../service/node-machine.ts';
 import type { RecentEvents } from './recent-events.ts';
 import type { CheckpointReport, FollowerReport, NodeReport } from './view.ts';
 

@@ -1,5 +1,5 @@
 import type { PeerId } from '@smalti/core';
-import type { AnyGroup } from '../service/index.ts';
+import type { AnyGroup } from '../service/node-machine.ts';
 
 /** The request with which a node measures its round-trip time to a peer. */
 export const PING = 'smalti ping';

@@ -12,8 +12,10 @@ import { type Clock, type Logger, type Random, SmaltiError, type Timer } from '@
 import { type KvCommand, type KvMachine, type KvResult, latin1Of } from '@smalti/keyspace';
 import { type DueSchedule, type Fired, RANDOM_ID_BYTES } from '@smalti/keyspace/wire';
 import type { GroupEvent, Platform } from '@smalti/raft';
-import { type GatewayDeps, gatewayOf, guardedHandle } from '../gateway/index.ts';
-import { isKeyspace, type KvGroup, type KvHandle } from '../service/index.ts';
+import { type GatewayDeps, gatewayOf } from '../gateway/gateway.ts';
+import { guardedHandle } from '../gateway/guarded-group.ts';
+import type { KvGroup, KvHandle } from '../service/kv-service.ts';
+import { isKeyspace } from '../service/node-machine.ts';
 
 /** One entry handles at most this many schedules, and copies at most this many bytes after its first job. */
 const MAX_BATCH_SCHEDULES = 200;

@@ -13,7 +13,7 @@ import type { Group, GroupHandle } from '@smalti/raft';
 import type { AuditEntry, AuditOrder } from '../audit/audit-entry.ts';
 import type { CommandTimes } from '../overview/command-times.ts';
 import type { DiskUse, Misfortune, RehearsalView } from '../overview/view.ts';
-import type { PluginStatus } from '../plugins/index.ts';
+import type { PluginStatus } from '../plugins/node-plugins.ts';
 import type { ArchiveStatus } from './archive-status.ts';
 import type { KvCheckpoints } from './kv-checkpoints.ts';
 import type { KvMemory } from './kv-memory.ts';

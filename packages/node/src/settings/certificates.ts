@@ -1,7 +1,8 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
-import { type Certificate, decodeText } from '../service/index.ts';
+import type { Certificate } from '../service/node-tls.ts';
+import { decodeText } from '../service/text-encoding.ts';
 import * as checks from './checks.ts';
 import { type SettingsOrigin, settingName } from './schema.ts';
 import type { TlsFiles } from './settings.ts';

@@ -1,7 +1,7 @@
 import { abortedError, SmaltiError } from '@smalti/core';
 import { READ_BARRIER } from '@smalti/keyspace';
 import type { CallOptions } from '@smalti/raft';
-import type { TypedCalls } from '../gateway/index.ts';
+import type { TypedCalls } from '../gateway/typed-calls.ts';
 import type { ChannelListener, TopicBroker } from './topic-broker.ts';
 
 /** Returns the topics of a member's typed API. Messages are sent in call order, each after the writes that were called before it. */

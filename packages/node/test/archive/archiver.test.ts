@@ -5,7 +5,8 @@ import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { ArchiveMemory } from '../../src/archive/archive-memory.ts';
 import { Archiver } from '../../src/archive/archiver.ts';
-import type { AnyGroup, KvCheckpoints } from '../../src/service/index.ts';
+import type { KvCheckpoints } from '../../src/service/kv-checkpoints.ts';
+import type { AnyGroup } from '../../src/service/node-machine.ts';
 
 const EVERY_MS = 60_000;
 const UPLOAD_MS = 3_000;

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type LogFields, type Logger, silentLogger } from '@smalti/core';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { AUDIT_FILE, type AuditDeps, AuditLog, readAudit } from '../../src/audit/index.ts';
+import { AUDIT_FILE, type AuditDeps, AuditLog, readAudit } from '../../src/audit/audit-log.ts';
 
 let directory: string;
 let output: [level: string, message: string, fields: LogFields | undefined][];

@@ -11,7 +11,8 @@ import {
   operations,
   TOO_MUCH_WORK,
 } from '@smalti/keyspace';
-import { gatewayOf, guardedGroup } from '../../src/gateway/index.ts';
+import { gatewayOf } from '../../src/gateway/gateway.ts';
+import { guardedGroup } from '../../src/gateway/guarded-group.ts';
 import { openMember } from '../../src/index.ts';
 import { BIG, expensiveArguments, memberName, times } from './expensive-arguments.ts';
 

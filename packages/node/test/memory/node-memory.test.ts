@@ -1,10 +1,10 @@
 import { type Logger, silentLogger, toIndex } from '@smalti/core';
 import type { MemoryUse } from '@smalti/raft';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
-import { NodeMemory } from '../../src/memory/index.ts';
 import type { NodeMemoryDeps } from '../../src/memory/node-memory.ts';
-import type { KvGroup } from '../../src/service/index.ts';
-import { memoryTrouble, nodeTrouble } from '../../src/service/index.ts';
+import { NodeMemory } from '../../src/memory/node-memory.ts';
+import { memoryTrouble, nodeTrouble } from '../../src/service/kv-memory.ts';
+import type { KvGroup } from '../../src/service/kv-service.ts';
 
 const LIMIT = 1_000;
 const heap = {

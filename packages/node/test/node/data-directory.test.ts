@@ -3,7 +3,7 @@ import * as fs from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { makeDirectory } from '../../src/node/index.ts';
+import { makeDirectory } from '../../src/node/data-directory.ts';
 
 vi.mock('node:fs/promises', { spy: true });
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { exposureOf } from '../../src/node/node-servers.ts';
-import { Access } from '../../src/service/index.ts';
+import { Access } from '../../src/service/access.ts';
 
 const port = (flag: string, boundTo: string) => ({ flag, given: `${boundTo}:1`, boundTo });
 const open = new Access();

@@ -3,9 +3,9 @@ import { silentLogger } from '@smalti/core';
 import { nodePlatform } from '@smalti/platform-node';
 import { describe, expect, it, vi } from 'vitest';
 import { openTransport } from '../../src/node/open-node.ts';
-import { NodePlugins } from '../../src/plugins/index.ts';
-import { NodeTls } from '../../src/service/index.ts';
-import type { MemberSettings } from '../../src/settings/index.ts';
+import { NodePlugins } from '../../src/plugins/node-plugins.ts';
+import { NodeTls } from '../../src/service/node-tls.ts';
+import type { MemberSettings } from '../../src/settings/settings.ts';
 
 const certificate = (cert: string) => ({ cert, key: 'key', until: new Date(0) });
 

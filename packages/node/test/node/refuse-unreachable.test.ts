@@ -5,7 +5,7 @@ import { silentLogger } from '@smalti/core';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { refuseItself } from '../../src/node/refuse-itself.ts';
 import { refuseUnreachable } from '../../src/node/refuse-unreachable.ts';
-import type { NodeSettings } from '../../src/settings/index.ts';
+import type { NodeSettings } from '../../src/settings/settings.ts';
 
 /** No machine has this address, which is reserved for documentation. */
 const ELSEWHERE = '203.0.113.9:9001';

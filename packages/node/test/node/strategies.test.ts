@@ -2,7 +2,7 @@ import type { PartArchive } from '@smalti/core';
 import { logReplay } from '@smalti/log-replay';
 import { expect, it } from 'vitest';
 import { strategies } from '../../src/node/strategies.ts';
-import { NodePlugins } from '../../src/plugins/index.ts';
+import { NodePlugins } from '../../src/plugins/node-plugins.ts';
 
 it.each([
   [() => Promise.reject(new Error('planted')), 'a promise'],

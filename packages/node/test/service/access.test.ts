@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Access, isLoopback } from '../../src/service/index.ts';
+import { Access, isLoopback } from '../../src/service/access.ts';
 
 describe('protected mode', () => {
   it.each([

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { unreachable } from '../../src/service/index.ts';
+import { unreachable } from '../../src/service/unreachable.ts';
 
 const OWN = ['127.0.0.1', '10.0.0.1'];
 

@@ -3,8 +3,8 @@ import { syncBuiltinESMExports } from 'node:module';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { openArchive } from '../../src/archive/open-archive.ts';
 import { archiveLocation } from '../../src/settings/checks.ts';
-import { oddWordIn } from '../../src/settings/index.ts';
 import { checked } from '../../src/settings/take.ts';
+import { oddWordIn } from '../../src/settings/typing-hints.ts';
 
 const parse = (value: unknown) => checked('--archive', value, archiveLocation);
 

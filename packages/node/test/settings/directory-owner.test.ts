@@ -7,8 +7,7 @@ import { openWal } from '@smalti/storage-wal';
 import { expect, it, onTestFinished } from 'vitest';
 import { memberSettings } from '../../src/embedded/member-options.ts';
 import { writeStoreRecord } from '../../src/node/store-record.ts';
-import { nodeSettings } from '../../src/settings/index.ts';
-import { hostId } from '../../src/settings/node-settings.ts';
+import { hostId, nodeSettings } from '../../src/settings/node-settings.ts';
 
 const node = toPeerId('old-host.1');
 const discover = 'dns:app.test:9001';

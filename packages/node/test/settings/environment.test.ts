@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { checkEnvironment } from '../../src/settings/environment.ts';
-import { nodeSettings } from '../../src/settings/index.ts';
+import { nodeSettings } from '../../src/settings/node-settings.ts';
 
 const FLAGS = {
   id: 'n1',

@@ -1,6 +1,7 @@
 import { cursor } from '@smalti/core';
 import { expect, it } from 'vitest';
-import { CommandTracer, reportMetrics } from '../../src/telemetry/index.ts';
+import { CommandTracer } from '../../src/telemetry/command-tracer.ts';
+import { reportMetrics } from '../../src/telemetry/report-metrics.ts';
 
 const boom = (): never => {
   throw new Error('boom');

@@ -1,6 +1,6 @@
 import { type Meter, metrics, type Tracer, trace } from '@opentelemetry/api';
 import { afterEach, describe, expect, it } from 'vitest';
-import { openTelemetryOfProcess } from '../../src/telemetry/index.ts';
+import { openTelemetryOfProcess } from '../../src/telemetry/open-telemetry-api.ts';
 
 const meter = {} as Meter;
 const tracer = {} as Tracer;

@@ -1,7 +1,10 @@
 import { createHmac, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { registerCases, ticketValidatorSuite } from '@smalti/compliance';
 import { describe, expect, it } from 'vitest';
-import { issueTicket, JwtValidator, signingKeyIn, signTicket, Ticket } from '../../src/tickets/index.ts';
+import { issueTicket, signTicket } from '../../src/tickets/issue-ticket.ts';
+import { JwtValidator } from '../../src/tickets/jwt-validator.ts';
+import { Ticket } from '../../src/tickets/ticket.ts';
+import { signingKeyIn } from '../../src/tickets/ticket-keys.ts';
 
 const [SECRET, OTHER] = ['s'.repeat(32), 'o'.repeat(32)];
 const claims = { subject: 'ada', grants: { read: ['prices'] } };

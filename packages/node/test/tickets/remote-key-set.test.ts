@@ -7,7 +7,9 @@ import { Simulation } from '@smalti/simulator';
 import { SignJWT } from 'jose/jwt/sign';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { keySetUrl } from '../../src/settings/checks.ts';
-import { JwtValidator, RemoteKeySet, Ticket } from '../../src/tickets/index.ts';
+import { JwtValidator } from '../../src/tickets/jwt-validator.ts';
+import { RemoteKeySet } from '../../src/tickets/remote-key-set.ts';
+import { Ticket } from '../../src/tickets/ticket.ts';
 
 const [issuer, audience] = ['https://login.example.test/', 'smalti'];
 const pairs = { old: generateKeyPairSync('ed25519'), new: generateKeyPairSync('ed25519') };

@@ -1,7 +1,7 @@
 import type { TicketClaims, TicketGrants, TicketValidator } from '@smalti/core';
 import type { Right } from '@smalti/keyspace';
 import { expect, it } from 'vitest';
-import { Ticket } from '../../src/tickets/index.ts';
+import { Ticket } from '../../src/tickets/ticket.ts';
 
 const RIGHTS = ['read', 'write', 'lock', 'put', 'work', 'inspect', 'limit', 'join', 'unheard-of'];
 

@@ -1,10 +1,10 @@
 // Generated from settings/schema.ts by `pnpm generate`. Do not edit.
 import type { Preference } from '@smalti/core';
 import type { LoggerLike } from '@smalti/platform-node';
-import type { Plugins } from '../../plugins/index.ts';
-import type { MachineFactory, MachineOpener } from '../../service/index.ts';
+import type { Plugins } from '../../plugins/kinds.ts';
+import type { MachineFactory, MachineOpener } from '../../service/node-machine.ts';
 import type { Section } from '../../settings/schema.ts';
-import type { OpenTelemetryMeter, OpenTelemetryTracer } from '../../telemetry/index.ts';
+import type { OpenTelemetryMeter, OpenTelemetryTracer } from '../../telemetry/open-telemetry.ts';
 
 /** The options that make a process a member of a group. */
 export interface MemberOptions extends ServerOptions {
