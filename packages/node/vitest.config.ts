@@ -1,3 +1,3 @@
 import { testsWith } from '@smalti/config/vitest';
 
-export default testsWith(['test/node/data-directory.test.ts']);
+export default testsWith(['test/data-directory/create.test.ts']);

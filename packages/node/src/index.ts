@@ -8,10 +8,15 @@ export {
   type OpenServers,
   openServers,
 } from './embedded/open-servers.ts';
-export { type MetricWords, metricWords } from './metrics/metric-words.ts';
-export { KvNode, type NodeEvents } from './node/kv-node.ts';
-export type { NodeParts } from './node/parts.ts';
-export type { LoadProtocols, ProtocolDeps, ProtocolServer, Protocols } from './node/protocols.ts';
+export type {
+  GroupOf,
+  HandWrittenMachine,
+  MachineContext,
+  MachineFactory,
+  MachineOpener,
+  NodeMachine,
+} from './machine/node-machine.ts';
+export { type MetricWords, metricWords } from './metrics/metric-reference.ts';
 export type {
   CheckpointStoreContext,
   LogStoreContext,
@@ -22,15 +27,10 @@ export type {
   TransportHub,
 } from './plugins/kinds.ts';
 export type { PluginStatus } from './plugins/node-plugins.ts';
-export type { KvGroup, KvHandle, KvService, KvTracer, NodeService } from './service/kv-service.ts';
-export type {
-  GroupOf,
-  HandWrittenMachine,
-  MachineContext,
-  MachineFactory,
-  MachineOpener,
-  NodeMachine,
-} from './service/node-machine.ts';
+export { KvNode, type NodeEvents } from './runtime/kv-node.ts';
+export type { NodeParts } from './runtime/node-deps.ts';
+export type { LoadProtocols, ProtocolDeps, ProtocolServer, Protocols } from './servers/protocols.ts';
+export type { KvGroup, KvHandle, KvService, KvTracer, NodeService } from './service/node-service.ts';
 export { type SettingNames, settingNames } from './settings/schema.ts';
 export type { MemberSettings, NodeSettings, ServerLimits } from './settings/settings.ts';
 export type {

@@ -1,37 +1,18 @@
 /** Shared with `@smalti/server` and `@smalti/cli`. These exports are not a public API and may change in any release. */
 
 export { syncFolder } from '@smalti/platform-node';
-export { ArchiveMemory } from './archive/archive-memory.ts';
+export { ArchiveMemory } from './archive/archive-record.ts';
 export { Archiver, type ArchiverDeps } from './archive/archiver.ts';
 export { isS3Url, openArchive } from './archive/open-archive.ts';
 export type { AuditOrder } from './audit/audit-entry.ts';
-export { auditMade } from './audit/made-directory.ts';
-export { adaptMeter } from './embedded/adapt-telemetry.ts';
-export { keysOf, memberSettings } from './embedded/member-options.ts';
-export { type Admitted, Gateway, type GatewayDeps, gatewayOf, type Refusal } from './gateway/gateway.ts';
-export { guardedGroup, guardedHandle } from './gateway/guarded-group.ts';
-export { SendWindow } from './gateway/send-window.ts';
-export { TypedCalls } from './gateway/typed-calls.ts';
-export { backlogOf } from './memory/backlog.ts';
-export { paceCollector } from './memory/collector-pace.ts';
-export { processHeap } from './memory/heap.ts';
-export { allMetrics, keptDistributions } from './metrics/all-metrics.ts';
-export { measure, NodeMetrics } from './metrics/node-metrics.ts';
-export { Recorder } from './metrics/recorder.ts';
-export { broadcastEvents } from './node/broadcast-events.ts';
-export { checkDirectory, makeDirectory } from './node/data-directory.ts';
-export { DirectoryStores, OtherStore, refuseHeld } from './node/directory-stores.ts';
-export { DIVERGED, DIVERGED_FILE, divergedFiles, divergenceAlarm } from './node/diverged-states.ts';
-export { giveUp, type Successor, successorOf } from './node/given-up-directory.ts';
-export { KvNode, type NodeEvents } from './node/kv-node.ts';
-export { contentOf, lockDirectory, NODE_LOCK, type Release } from './node/locked-directory.ts';
-export { MACHINE_STATE } from './node/machine-host.ts';
-export { otherMachine, recordedMachine, recordMachine } from './node/machine-record.ts';
-export { type GroupNaming, groupsNamed, groupsOf } from './node/open-node.ts';
-export type { NodeParts } from './node/parts.ts';
-export { NO_KEY, PORTLESS_ID, PORTLESS_KEY, storeId } from './node/portless.ts';
-export type { ProtocolDeps, ProtocolServer, Protocols, ServedSettings } from './node/protocols.ts';
-export { RestoreMarker } from './node/restore-marker.ts';
+export { auditMade } from './audit/directory-creation.ts';
+export { giveUp, type Successor, successorOf } from './data-directory/abandoned-marker.ts';
+export { checkDirectory, makeDirectory } from './data-directory/create.ts';
+export { DirectoryStores, OtherStore, refuseHeld } from './data-directory/directory-stores.ts';
+export { DIVERGED, DIVERGED_FILE, divergedFiles, divergenceAlarm } from './data-directory/diverged-states.ts';
+export { contentOf, lockDirectory, NODE_LOCK, type Release } from './data-directory/lock.ts';
+export { otherMachine, recordedMachine, recordMachine } from './data-directory/machine-record.ts';
+export { RestoreMarker } from './data-directory/restore-marker.ts';
 export {
   beginRestore,
   CHECKPOINTS,
@@ -39,28 +20,36 @@ export {
   isUnfinished,
   refuseUnfinished,
   refuseUsed,
-} from './node/restored-directory.ts';
-export { servedCheckpoints } from './node/served-checkpoints.ts';
-export { type StartStage, startStage } from './node/start-stage.ts';
-export { CopyFailed } from './node/store-copy.ts';
-export { readStoreRecord, STORE_RECORD } from './node/store-record.ts';
-export { WatchedLeases } from './node/watched-leases.ts';
+} from './data-directory/restore-target.ts';
+export { CopyFailed } from './data-directory/store-copy.ts';
+export { readStoreRecord, STORE_RECORD } from './data-directory/store-record.ts';
+export { adaptMeter } from './embedded/adapt-telemetry.ts';
+export { keysOf, memberSettings } from './embedded/member-options.ts';
+export { type Admitted, Gateway, type GatewayDeps, gatewayOf, type Refusal } from './gateway/gateway.ts';
+export { guardedGroup, guardedHandle } from './gateway/guarded-group.ts';
+export { SendWindow } from './gateway/send-window.ts';
+export { TypedCalls } from './gateway/typed-calls.ts';
+export {
+  type AnyGroup,
+  isKeyspace,
+  KEYSPACE_SIGNATURE,
+  type MachineFactory,
+  type MachineOpener,
+} from './machine/node-machine.ts';
+export { percentEncoded, queryJson, storedText } from './machine/queue-scan.ts';
+export { backlogOf } from './memory/backlog.ts';
+export { paceCollector } from './memory/collector-pace.ts';
+export { processHeap } from './memory/heap.ts';
+export { allMetrics, keptDistributions } from './metrics/all-metrics.ts';
+export { measure, NodeMetrics } from './metrics/node-metrics.ts';
+export { Recorder } from './metrics/recorder.ts';
+export { Access, isLoopback } from './network/access.ts';
+export { splitAddress } from './network/address.ts';
+export { boundAddress, listenOn } from './network/listen.ts';
+export { NodeTls } from './network/node-tls.ts';
+export { isWildcard, unreachable } from './network/reachability.ts';
+export { areSameSecret, digestOfSecret } from './network/secrets.ts';
 export { ClusterOverview } from './overview/cluster-overview.ts';
-export { CommandTimes } from './overview/command-times.ts';
-export type {
-  ArchiveReport,
-  BackupReport,
-  ClusterView,
-  Misfortune,
-  RehearsalView,
-  RehearsedNode,
-} from './overview/view.ts';
-export type { Plugins } from './plugins/kinds.ts';
-export { NodePlugins, type PluginStatus } from './plugins/node-plugins.ts';
-export { serveSchedules } from './schedules/schedule-service.ts';
-export { Access, isLoopback } from './service/access.ts';
-export { splitAddress } from './service/address.ts';
-export type { ArchiveStatus } from './service/archive-status.ts';
 export {
   ARCHIVE_REPORT,
   type ArchiveOfNode,
@@ -69,12 +58,29 @@ export {
   BACKUPS_FAIL,
   backupReport,
   backupTrouble,
-} from './service/backup-report.ts';
+} from './peer-queries/backup-report.ts';
+export { FOLLOWED, membersAsLed } from './peer-queries/member-progress.ts';
+export { askForWorkers, type ClusterWorkers, workerCountsOf } from './peer-queries/worker-counts.ts';
+export type { Plugins } from './plugins/kinds.ts';
+export { NodePlugins, type PluginStatus } from './plugins/node-plugins.ts';
+export { broadcastEvents } from './runtime/broadcast-events.ts';
+export { KvNode, type NodeEvents } from './runtime/kv-node.ts';
+export { MACHINE_STATE } from './runtime/machine-host.ts';
+export type { NodeParts } from './runtime/node-deps.ts';
+export { type GroupNaming, groupsNamed, groupsOf } from './runtime/open-node.ts';
+export { NO_KEY, PORTLESS_ID, PORTLESS_KEY, storeId } from './runtime/portless.ts';
+export { servedCheckpoints } from './runtime/served-checkpoints.ts';
+export { type StartStage, startStage } from './runtime/start-stage.ts';
+export { WatchedLeases } from './runtime/watched-leases.ts';
+export { serveSchedules } from './schedules/schedule-service.ts';
+export type { ProtocolDeps, ProtocolServer, Protocols, ServedSettings } from './servers/protocols.ts';
+export type { ArchiveStatus } from './service/archive-status.ts';
 export { CALL_ERROR_CODES } from './service/call-error-codes.ts';
 export { catchUpHint } from './service/catch-up-hint.ts';
-export { FOLLOWED, membersAsLed } from './service/followed-members.ts';
+export { CommandTimes } from './service/command-times.ts';
 export type { KvCheckpoints, KvLease } from './service/kv-checkpoints.ts';
 export { nodeTrouble } from './service/kv-memory.ts';
+export type { ServerCounts } from './service/kv-traffic.ts';
 export {
   calendarTimeOf,
   checkedMachineOf,
@@ -86,30 +92,15 @@ export {
   type NodeService,
   timeOf,
   usesKeyspace,
-} from './service/kv-service.ts';
-export type { ServerCounts } from './service/kv-traffic.ts';
-export { boundAddress, listenOn } from './service/listen.ts';
-export { byName } from './service/name-order.ts';
-export {
-  type AnyGroup,
-  isKeyspace,
-  KEYSPACE_SIGNATURE,
-  type MachineFactory,
-  type MachineOpener,
-} from './service/node-machine.ts';
-export { NodeTls } from './service/node-tls.ts';
-export { percentEncoded, queryJson, storedText } from './service/queue-scan.ts';
-export { areSameSecret, digestOfSecret } from './service/secrets.ts';
-export { showCommand } from './service/show-command.ts';
-export { decodeText } from './service/text-encoding.ts';
-export { isWildcard, unreachable } from './service/unreachable.ts';
-export { askForWorkers, type ClusterWorkers, workerCountsOf } from './service/worker-counts.ts';
+} from './service/node-service.ts';
+export { VERSION } from './service/version.ts';
 export { adminToken, typedToken } from './settings/admin-token.ts';
 export { type ClientTls, clientTls, tlsFiles } from './settings/certificates.ts';
 export * as checks from './settings/checks.ts';
 export { LOG_LEVELS, type LogLevel, oneOf } from './settings/checks.ts';
 export { readConfig } from './settings/config-file.ts';
 export { checkEnvironment, type Environment } from './settings/environment.ts';
+export { checked, type Flags, take } from './settings/flag-values.ts';
 export { type GroupKeys, readKeyFile } from './settings/key-file.ts';
 export { declaredMachine, openMachine } from './settings/machine-setting.ts';
 export { nodeSettings } from './settings/node-settings.ts';
@@ -123,12 +114,14 @@ export type {
   StartSettings,
 } from './settings/settings.ts';
 export { CONFIG_MODULE, SettingsSource } from './settings/settings-source.ts';
-export { checked, type Flags, take } from './settings/take.ts';
 export { oddWordIn, withoutSecrets } from './settings/typing-hints.ts';
 export { UsageError } from './settings/usage-error.ts';
 export { CommandTracer } from './telemetry/command-tracer.ts';
 export { openTelemetryOfProcess } from './telemetry/open-telemetry-api.ts';
 export { reportMetrics } from './telemetry/report-metrics.ts';
+export { byName } from './text/natural-order.ts';
+export { showCommand } from './text/shell-quoting.ts';
+export { decodeText } from './text/text-encoding.ts';
 export { checkGrants, GRANTS } from './tickets/grants.ts';
 export { DEFAULT_TICKET_TTL_MS, signTicket, ticketTtl } from './tickets/issue-ticket.ts';
 export { JwtValidator } from './tickets/jwt-validator.ts';
@@ -146,4 +139,11 @@ export {
 } from './topics/subscribers.ts';
 export { brokerOf, refuseName, TopicBroker } from './topics/topic-broker.ts';
 export { typedTopics } from './topics/typed-topics.ts';
-export { VERSION } from './version.ts';
+export type {
+  ArchiveReport,
+  BackupReport,
+  ClusterView,
+  Misfortune,
+  RehearsalView,
+  RehearsedNode,
+} from './view/view.ts';

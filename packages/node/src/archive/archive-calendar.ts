@@ -8,7 +8,7 @@ import {
   payloadOf,
 } from '@smalti/core';
 import { type LeadChange, leadChangeIn } from '@smalti/raft';
-import type { AnyGroup } from '../service/node-machine.ts';
+import type { AnyGroup } from '../machine/node-machine.ts';
 
 const READ_BYTES = 1024 * 1024;
 /** Without calendar time, dates follow the leader's clock once that is this far behind group time. */

@@ -8,11 +8,11 @@ import {
   type Timer,
 } from '@smalti/core';
 import type { GroupEvent, Platform } from '@smalti/raft';
+import type { AnyGroup } from '../machine/node-machine.ts';
 import type { ArchiveStatus } from '../service/archive-status.ts';
 import type { KvCheckpoints } from '../service/kv-checkpoints.ts';
-import type { AnyGroup } from '../service/node-machine.ts';
 import { type ArchiveCalendar, archiveCalendar, type CalendarDeps } from './archive-calendar.ts';
-import type { ArchiveMemory } from './archive-memory.ts';
+import type { ArchiveMemory } from './archive-record.ts';
 import { LogArchiver, type LogArchiverDeps } from './log-archiver.ts';
 
 /**

@@ -8,14 +8,14 @@ import {
   type PartRead,
 } from '@smalti/core';
 import type { Platform } from '@smalti/raft';
+import type { AnyGroup } from '../machine/node-machine.ts';
 import type { NodePlugins } from '../plugins/node-plugins.ts';
 import type { ArchiveStatus } from '../service/archive-status.ts';
 import type { KvCheckpoints } from '../service/kv-checkpoints.ts';
-import type { AnyGroup } from '../service/node-machine.ts';
 import { settingName } from '../settings/schema.ts';
 import type { AllSettings } from '../settings/settings.ts';
 import { UsageError } from '../settings/usage-error.ts';
-import { ArchiveMemory } from './archive-memory.ts';
+import { ArchiveMemory } from './archive-record.ts';
 import { Archiver, NOT_LEADING } from './archiver.ts';
 import { openArchive, withLoggedWarnings } from './open-archive.ts';
 

@@ -2,7 +2,7 @@ import type { CheckpointArchive, Logger } from '@smalti/core';
 import { directoryArchive } from '@smalti/platform-node';
 import { s3UrlIn } from '../settings/archive-location.ts';
 import { archiveLocation } from '../settings/checks.ts';
-import { checked } from '../settings/take.ts';
+import { checked } from '../settings/flag-values.ts';
 
 /**
  * Returns the archive in a directory or at an s3:// URL, without accessing it.

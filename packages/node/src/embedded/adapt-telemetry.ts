@@ -2,13 +2,13 @@ import type { GroupMeter, MeasuredGroup } from '@smalti/raft';
 import { allMetrics, keptDistributions } from '../metrics/all-metrics.ts';
 import { measure, NodeMetrics } from '../metrics/node-metrics.ts';
 import { Recorder } from '../metrics/recorder.ts';
-import { broadcastEvents } from '../node/broadcast-events.ts';
-import { OnlineTracker } from '../node/online-tracker.ts';
-import type { KvTracer } from '../service/kv-service.ts';
+import { broadcastEvents } from '../runtime/broadcast-events.ts';
+import { OnlineTracker } from '../runtime/online-tracker.ts';
+import type { KvTracer } from '../service/node-service.ts';
+import { VERSION } from '../service/version.ts';
 import { CommandTracer } from '../telemetry/command-tracer.ts';
 import type { OpenTelemetryMeter, OpenTelemetryTracer } from '../telemetry/open-telemetry.ts';
 import { type MetricsSource, reportMetrics } from '../telemetry/report-metrics.ts';
-import { VERSION } from '../version.ts';
 
 const OF_GROUPS = allMetrics.filter((metric) => metric.isOfGroup);
 const OF_NODE = allMetrics.filter((metric) => !metric.isOfGroup);

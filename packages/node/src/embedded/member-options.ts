@@ -1,6 +1,6 @@
-import { NO_KEY, PORTLESS_ID } from '../node/portless.ts';
-import { isWildcard } from '../service/unreachable.ts';
-import { directoryOwner } from '../settings/directory-owner.ts';
+import { directoryOwner } from '../data-directory/directory-owner.ts';
+import { isWildcard } from '../network/reachability.ts';
+import { NO_KEY, PORTLESS_ID } from '../runtime/portless.ts';
 import { type GroupKeys, keysIn } from '../settings/key-file.ts';
 import { commonSettings, hostId, usesDiscovery } from '../settings/node-settings.ts';
 import type { MemberSettings } from '../settings/settings.ts';

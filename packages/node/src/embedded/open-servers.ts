@@ -1,15 +1,15 @@
 import type { KvMachine } from '@smalti/keyspace';
 import { type LoggerLike, toLogger } from '@smalti/platform-node';
 import { NodeMetrics } from '../metrics/node-metrics.ts';
-import { broadcastEvents } from '../node/broadcast-events.ts';
-import { NodeServers } from '../node/node-servers.ts';
-import { OnlineTracker } from '../node/online-tracker.ts';
-import type { NodeParts } from '../node/parts.ts';
-import type { KvGroup, KvService } from '../service/kv-service.ts';
+import { broadcastEvents } from '../runtime/broadcast-events.ts';
+import type { NodeParts } from '../runtime/node-deps.ts';
+import { OnlineTracker } from '../runtime/online-tracker.ts';
+import { NodeServers } from '../servers/node-servers.ts';
 import type { KvTraffic } from '../service/kv-traffic.ts';
+import type { KvGroup, KvService } from '../service/node-service.ts';
+import { VERSION } from '../service/version.ts';
 import { SETTINGS } from '../settings/schema.ts';
 import { SettingsSource } from '../settings/settings-source.ts';
-import { VERSION } from '../version.ts';
 import type { ServerOptions } from './generated/options.ts';
 import { optionSettings } from './member-options.ts';
 

@@ -1,6 +1,6 @@
 import { type LogFields, type Logger, onAbort, SmaltiError } from '@smalti/core';
 import { stderrLogger } from '@smalti/platform-node';
-import type { AnyGroup } from '../service/node-machine.ts';
+import type { AnyGroup } from '../machine/node-machine.ts';
 
 /** How often a process that waits for its group logs the reason. */
 const LOG_INTERVAL_MS = 5_000;

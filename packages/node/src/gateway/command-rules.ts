@@ -8,7 +8,7 @@ import {
   wrongResult,
 } from '@smalti/core';
 import { type Demands, demandsOf, type KvCommand, needsVersion, priorityOf, sizeOf } from '@smalti/keyspace';
-import { isKeyspace, type NodeMachine } from '../service/node-machine.ts';
+import { isKeyspace, type NodeMachine } from '../machine/node-machine.ts';
 
 /** A command of a custom machine is assumed to add twice its encoded size to the state, plus this many bytes. */
 const ENTRY_BYTES = 160;

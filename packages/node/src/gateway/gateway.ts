@@ -14,9 +14,9 @@ import {
 } from '@smalti/keyspace';
 import { nodeRandom } from '@smalti/platform-node';
 import { GroupError, timingScale } from '@smalti/raft';
+import { isKeyspace } from '../machine/node-machine.ts';
 import { memoryAdvice, memoryTrouble, UNSHARED_FRACTION } from '../service/kv-memory.ts';
-import type { NodeService } from '../service/kv-service.ts';
-import { isKeyspace } from '../service/node-machine.ts';
+import type { NodeService } from '../service/node-service.ts';
 import { type CommandRules, rulesOf } from './command-rules.ts';
 import { type Draw, Reserve } from './reserve.ts';
 

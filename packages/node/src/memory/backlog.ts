@@ -1,5 +1,5 @@
 import type { KvMachine } from '@smalti/keyspace';
-import { percentEncoded, scanQueues } from '../service/queue-scan.ts';
+import { percentEncoded, scanQueues } from '../machine/queue-scan.ts';
 
 /** The job queues count as a cause of a memory shortage if they hold at least this fraction of the state. */
 const MIN_BACKLOG_SHARE = 1 / 4;

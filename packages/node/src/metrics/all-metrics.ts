@@ -1,9 +1,9 @@
 import { SCRIPT_LIMITS } from '@smalti/keyspace';
-import { backupTrouble } from '../service/backup-report.ts';
+import { KEYSPACE_SIGNATURE } from '../machine/node-machine.ts';
+import { MAX_QUEUES_SCANNED } from '../machine/queue-scan.ts';
+import { backupTrouble } from '../peer-queries/backup-report.ts';
 import { CALL_ERROR_CODES } from '../service/call-error-codes.ts';
 import type { ServerCounts } from '../service/kv-traffic.ts';
-import { KEYSPACE_SIGNATURE } from '../service/node-machine.ts';
-import { MAX_QUEUES_SCANNED } from '../service/queue-scan.ts';
 import { eventLoopDelaySeconds } from './event-loop-delay.ts';
 import type { HistogramMetric, Metric, NumberMetric, Reading, Unit } from './metric.ts';
 import type { Sample } from './recorder.ts';

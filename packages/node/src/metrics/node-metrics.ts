@@ -1,6 +1,6 @@
 import type { Meter } from '@smalti/core';
 import type { GroupEvent } from '@smalti/raft';
-import type { KvMetrics } from '../service/kv-service.ts';
+import type { KvMetrics } from '../service/node-service.ts';
 import { allMetrics, keptDistributions, workersMetric } from './all-metrics.ts';
 import { type Measured, type Metric, samplesOf } from './metric.ts';
 import { prometheusText } from './prometheus-text.ts';

@@ -1,5 +1,5 @@
 import type { GroupStatus } from '@smalti/raft';
-import type { KvGroup, KvService } from '../service/kv-service.ts';
+import type { KvGroup, KvService } from '../service/node-service.ts';
 import type { Recorder } from './recorder.ts';
 
 /** The measurable parts of a node. Parts that the node lacks are null or absent. */

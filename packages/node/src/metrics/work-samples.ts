@@ -1,10 +1,10 @@
 import { isUtf8 } from 'node:buffer';
 import type { KvMachine, LockView } from '@smalti/keyspace';
 import type { QueueView } from '@smalti/keyspace/wire';
-import { type KvService, timeOf } from '../service/kv-service.ts';
-import { KEYSPACE_SIGNATURE } from '../service/node-machine.ts';
-import { percentEncoded, queryJson, scanQueues, storedText } from '../service/queue-scan.ts';
-import { askForWorkers, type ClusterWorkers, workerCountsOf } from '../service/worker-counts.ts';
+import { KEYSPACE_SIGNATURE } from '../machine/node-machine.ts';
+import { percentEncoded, queryJson, scanQueues, storedText } from '../machine/queue-scan.ts';
+import { askForWorkers, type ClusterWorkers, workerCountsOf } from '../peer-queries/worker-counts.ts';
+import { type KvService, timeOf } from '../service/node-service.ts';
 import type { Sample } from './recorder.ts';
 import type { Sources } from './sources.ts';
 

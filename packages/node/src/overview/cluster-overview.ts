@@ -1,16 +1,16 @@
 import type { GroupEvent } from '@smalti/raft';
 import type { AuditEntry } from '../audit/audit-entry.ts';
-import { ARCHIVE_REPORT, archiveReport, backupReport } from '../service/backup-report.ts';
-import { FOLLOWED, followedMembers } from '../service/followed-members.ts';
-import type { KvGroup, KvOverview, NodeService } from '../service/kv-service.ts';
-import { byName } from '../service/name-order.ts';
-import { isKeyspace } from '../service/node-machine.ts';
-import { WORKERS, workerCountsOf } from '../service/worker-counts.ts';
-import { orderInWords } from './event-words.ts';
+import { isKeyspace } from '../machine/node-machine.ts';
+import { ARCHIVE_REPORT, archiveReport, backupReport } from '../peer-queries/backup-report.ts';
+import { FOLLOWED, followedMembers } from '../peer-queries/member-progress.ts';
+import { PING, RoundTrips } from '../peer-queries/round-trips.ts';
+import { WORKERS, workerCountsOf } from '../peer-queries/worker-counts.ts';
+import type { KvGroup, KvOverview, NodeService } from '../service/node-service.ts';
+import { byName } from '../text/natural-order.ts';
+import { type ClusterView, type MemberView, type NodeReport, REPORT } from '../view/view.ts';
+import { orderInWords } from './event-descriptions.ts';
 import { nodeReport } from './node-report.ts';
 import { RecentEvents } from './recent-events.ts';
-import { PING, RoundTrips } from './round-trips.ts';
-import { type ClusterView, type MemberView, type NodeReport, REPORT } from './view.ts';
 
 /** How long a view is cached. All viewers share it. */
 const VIEW_CACHE_MS = 950;

@@ -1,9 +1,9 @@
-import { archiveReport, backupTrouble } from '../service/backup-report.ts';
+import { isKeyspace } from '../machine/node-machine.ts';
+import { archiveReport, backupTrouble } from '../peer-queries/backup-report.ts';
 import { nodeTrouble } from '../service/kv-memory.ts';
-import type { NodeService } from '../service/kv-service.ts';
-import { isKeyspace } from '../service/node-machine.ts';
+import type { NodeService } from '../service/node-service.ts';
+import type { CheckpointReport, FollowerReport, NodeReport } from '../view/view.ts';
 import type { RecentEvents } from './recent-events.ts';
-import type { CheckpointReport, FollowerReport, NodeReport } from './view.ts';
 
 type Status = ReturnType<NonNullable<NodeService['group']>['status']>;
 

@@ -1,7 +1,7 @@
 import type { SyncProgress } from '@smalti/core';
 import type { GroupEvent } from '@smalti/raft';
-import { inWords } from './event-words.ts';
-import type { CatchUpReport, EventReport } from './view.ts';
+import type { CatchUpReport, EventReport } from '../view/view.ts';
+import { inWords } from './event-descriptions.ts';
 
 const MAX_EVENTS = 40;
 /** Texts are truncated to this length, which bounds the size of a report. */

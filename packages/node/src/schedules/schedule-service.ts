@@ -14,8 +14,8 @@ import { type DueSchedule, type Fired, RANDOM_ID_BYTES } from '@smalti/keyspace/
 import type { GroupEvent, Platform } from '@smalti/raft';
 import { type GatewayDeps, gatewayOf } from '../gateway/gateway.ts';
 import { guardedHandle } from '../gateway/guarded-group.ts';
-import type { KvGroup, KvHandle } from '../service/kv-service.ts';
-import { isKeyspace } from '../service/node-machine.ts';
+import { isKeyspace } from '../machine/node-machine.ts';
+import type { KvGroup, KvHandle } from '../service/node-service.ts';
 
 /** One entry handles at most this many schedules, and copies at most this many bytes after its first job. */
 const MAX_BATCH_SCHEDULES = 200;

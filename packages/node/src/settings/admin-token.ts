@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { decodeText } from '../service/text-encoding.ts';
+import { decodeText } from '../text/text-encoding.ts';
 import { SETTINGS } from './schema.ts';
 import { secretLines } from './secret-lines.ts';
 import { UsageError } from './usage-error.ts';

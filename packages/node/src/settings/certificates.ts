@@ -1,13 +1,13 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
-import type { Certificate } from '../service/node-tls.ts';
-import { decodeText } from '../service/text-encoding.ts';
+import type { Certificate } from '../network/node-tls.ts';
+import { decodeText } from '../text/text-encoding.ts';
 import * as checks from './checks.ts';
+import { type Flags, take } from './flag-values.ts';
 import { type SettingsOrigin, settingName } from './schema.ts';
 import type { TlsFiles } from './settings.ts';
 import type { SettingsSource } from './settings-source.ts';
-import { type Flags, take } from './take.ts';
 import { UsageError } from './usage-error.ts';
 
 const CA_FLAG = '--tls-ca-file';

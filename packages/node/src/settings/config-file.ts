@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { decodeText } from '../service/text-encoding.ts';
+import { decodeText } from '../text/text-encoding.ts';
 import { UsageError } from './usage-error.ts';
 
 const MAX_BYTES = 1024 * 1024;

@@ -1,5 +1,5 @@
 import { readFileSync, type Stats, statSync } from 'node:fs';
-import { encodingOf, type TextEncoding } from '../service/text-encoding.ts';
+import { encodingOf, type TextEncoding } from '../text/text-encoding.ts';
 import { secretLines, withUnescaped } from './secret-lines.ts';
 import { UsageError } from './usage-error.ts';
 

@@ -14,7 +14,7 @@ import {
   type MachineContext,
   type MachineFactory,
   type MachineOpener,
-} from '../service/node-machine.ts';
+} from '../machine/node-machine.ts';
 import { UsageError } from './usage-error.ts';
 
 const RULE =

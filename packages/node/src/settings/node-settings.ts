@@ -1,16 +1,16 @@
 /** Turns the values of the schema into the settings of a node, and applies the rules that involve more than one setting. */
 import { hostname } from 'node:os';
 import { findTimingConflict } from '@smalti/raft';
+import { directoryOwner } from '../data-directory/directory-owner.ts';
 import { checkToken, readTokenFile } from './admin-token.ts';
 import { tlsFiles } from './certificates.ts';
 import { isTlsUrl } from './checks.ts';
-import { directoryOwner } from './directory-owner.ts';
 import type { Environment } from './environment.ts';
+import type { Flags } from './flag-values.ts';
 import { passwordsIn } from './passwords.ts';
 import { SERVER_LIMITS, settingName } from './schema.ts';
 import type { AllSettings, MemberSettings, ProcessSettings } from './settings.ts';
 import { SettingsSource } from './settings-source.ts';
-import type { Flags } from './take.ts';
 import { UsageError } from './usage-error.ts';
 
 const TICKET_CLAIMS = ['ticketIssuer', 'ticketAudience', 'ticketClientId'] as const;

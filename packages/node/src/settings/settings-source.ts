@@ -1,6 +1,7 @@
 import { checkOptions } from '@smalti/core';
 import { readConfig } from './config-file.ts';
 import type { Environment } from './environment.ts';
+import { checked, type Flags } from './flag-values.ts';
 import {
   fileKeyOf,
   SETTING_ROWS,
@@ -13,7 +14,6 @@ import {
   type ValueType,
   variableOf,
 } from './schema.ts';
-import { checked, type Flags } from './take.ts';
 import { UsageError } from './usage-error.ts';
 
 /** The key under which the CLI adds the default export of a config module to the flags. */

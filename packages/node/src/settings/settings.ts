@@ -1,7 +1,7 @@
 import type { GroupId, Preference } from '@smalti/core';
 import type { AutopilotOptions, CheckpointOptions, Limits, PagingOptions, Timing } from '@smalti/raft';
+import type { MachineFactory, MachineOpener } from '../machine/node-machine.ts';
 import type { Plugins } from '../plugins/kinds.ts';
-import type { MachineFactory, MachineOpener } from '../service/node-machine.ts';
 import type { LogLevel } from './checks.ts';
 import type { SettingsOrigin, SettingValues } from './schema.ts';
 

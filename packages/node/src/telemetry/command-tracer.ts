@@ -1,5 +1,5 @@
 import type { Cursor } from '@smalti/core';
-import type { KvTracer } from '../service/kv-service.ts';
+import type { KvTracer } from '../service/node-service.ts';
 import { ignoringFailure } from './ignoring-failure.ts';
 import type { OpenTelemetryApi, OpenTelemetrySpan, OpenTelemetryTracer } from './open-telemetry.ts';
 

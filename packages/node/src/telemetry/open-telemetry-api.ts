@@ -1,4 +1,4 @@
-import { VERSION } from '../version.ts';
+import { VERSION } from '../service/version.ts';
 import type { OpenTelemetryApi, OpenTelemetryMeter, OpenTelemetryTracer } from './open-telemetry.ts';
 
 /** The key of the global variable in which every copy of `@opentelemetry/api` 1.x stores the program's setup. */

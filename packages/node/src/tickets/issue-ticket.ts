@@ -1,9 +1,9 @@
 /** Issues tickets as JSON Web Tokens. `jose` is loaded lazily, when the first ticket is handled. */
 import type { OptionNames, TicketClaims, TicketGrants } from '@smalti/core';
-import { decodeText } from '../service/text-encoding.ts';
 import * as checks from '../settings/checks.ts';
-import { checked } from '../settings/take.ts';
+import { checked } from '../settings/flag-values.ts';
 import { UsageError } from '../settings/usage-error.ts';
+import { decodeText } from '../text/text-encoding.ts';
 import { checkGrants } from './grants.ts';
 import { GRANTS_CLAIM } from './jwt-validator.ts';
 import { MAX_TICKET_LENGTH } from './ticket.ts';

@@ -1,6 +1,6 @@
 /** Validates tickets that are JSON Web Tokens, following RFC 8725. `jose` is loaded lazily, when the first ticket is handled. */
 import type { TicketClaims, TicketGrants, TicketValidator } from '@smalti/core';
-import { VERSION } from '../version.ts';
+import { VERSION } from '../service/version.ts';
 import type { RemoteKeySet } from './remote-key-set.ts';
 import { denied, ticketExpired } from './ticket.ts';
 import { isPublicKeyAlgorithm, type TicketKey, verificationKeysIn } from './ticket-keys.ts';

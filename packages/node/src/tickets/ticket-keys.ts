@@ -7,7 +7,7 @@ import {
   type KeyObject,
 } from 'node:crypto';
 import { secretLines } from '../settings/secret-lines.ts';
-import { describeNonSecret } from './not-secret.ts';
+import { describeNonSecret } from './mistaken-secrets.ts';
 
 /** RFC 7518 requires a secret to be at least as long as the output of SHA-256. */
 const MIN_SECRET_BYTES = 32;

@@ -3,8 +3,8 @@ import { LOGGED_MESSAGES_SINCE, type NotificationSink, READ_BARRIER } from '@sma
 import { nodeRandom } from '@smalti/platform-node';
 import type { GroupTopics, TopicMessageId, TopicPeer } from '@smalti/raft';
 import { type GatewayDeps, gatewayOf } from '../gateway/gateway.ts';
-import type { NodeService } from '../service/kv-service.ts';
-import { isKeyspace } from '../service/node-machine.ts';
+import { isKeyspace } from '../machine/node-machine.ts';
+import type { NodeService } from '../service/node-service.ts';
 import type { GlobBudget } from './glob.ts';
 import { MessageFences } from './message-fences.ts';
 import { RemoteWaiters } from './remote-waiters.ts';

@@ -4,7 +4,7 @@ import { beforeEach, describe, expect, it, vi } from 'vitest';
 import type { NodeMemoryDeps } from '../../src/memory/node-memory.ts';
 import { NodeMemory } from '../../src/memory/node-memory.ts';
 import { memoryTrouble, nodeTrouble } from '../../src/service/kv-memory.ts';
-import type { KvGroup } from '../../src/service/kv-service.ts';
+import type { KvGroup } from '../../src/service/node-service.ts';
 
 const LIMIT = 1_000;
 const heap = {

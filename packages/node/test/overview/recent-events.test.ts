@@ -1,8 +1,8 @@
 import { cursor, toIndex, toPeerId } from '@smalti/core';
 import type { GroupEvent, GroupNews } from '@smalti/raft';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { CommandTimes } from '../../src/overview/command-times.ts';
 import { RecentEvents } from '../../src/overview/recent-events.ts';
+import { CommandTimes } from '../../src/service/command-times.ts';
 
 const n2 = toPeerId('n2');
 let now: number;

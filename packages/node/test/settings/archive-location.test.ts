@@ -3,7 +3,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { openArchive } from '../../src/archive/open-archive.ts';
 import { archiveLocation } from '../../src/settings/checks.ts';
-import { checked } from '../../src/settings/take.ts';
+import { checked } from '../../src/settings/flag-values.ts';
 import { oddWordIn } from '../../src/settings/typing-hints.ts';
 
 const parse = (value: unknown) => checked('--archive', value, archiveLocation);

@@ -796,7 +796,7 @@ export const BUGS: readonly Bug[] = [
     },
     'stopped-worker-counts': {
       what: 'A node counts a worker that has stopped',
-      file: 'packages/node/src/service/worker-counts.ts',
+      file: 'packages/node/src/peer-queries/worker-counts.ts',
       find: 'if (--queue.observations === 0) this.#queues.delete(digest);',
       replace: '',
       symptom: /^nothing-is-left:.* a worker of/,

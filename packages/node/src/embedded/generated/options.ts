@@ -2,7 +2,7 @@
 import type { Preference } from '@smalti/core';
 import type { LoggerLike } from '@smalti/platform-node';
 import type { Plugins } from '../../plugins/kinds.ts';
-import type { MachineFactory, MachineOpener } from '../../service/node-machine.ts';
+import type { MachineFactory, MachineOpener } from '../../machine/node-machine.ts';
 import type { Section } from '../../settings/schema.ts';
 import type { OpenTelemetryMeter, OpenTelemetryTracer } from '../../telemetry/open-telemetry.ts';
 

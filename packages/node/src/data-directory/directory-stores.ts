@@ -1,0 +1,324 @@
+import { readdir, readFile, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type Disk, type DiskError, type LogStore, SmaltiError, type SnapshotStore } from '@smalti/core';
+import { findHolder, openDisk } from '@smalti/platform-node';
+import type { Platform } from '@smalti/raft';
+import { openChunks } from '@smalti/storage-chunks';
+import { openWal, type WalOptions } from '@smalti/storage-wal';
+import type {
+  CheckpointStoreContext,
+  LogStoreContext,
+  PluginFactory,
+  StoreContext,
+} from '../plugins/kinds.ts';
+import type { NodePlugins } from '../plugins/node-plugins.ts';
+import { MACHINE_STATE } from '../runtime/machine-host.ts';
+import { makeDirectory } from './create.ts';
+import { DIVERGED } from './diverged-states.ts';
+import { NODE_LOCK } from './lock.ts';
+import { ASIDE } from './removed-marker.ts';
+import { CHECKPOINTS } from './restore-target.ts';
+import { CopyFailed, StoreCopy } from './store-copy.ts';
+import { readStoreRecord, STORE_RECORD, type StoreRecord, writeStoreRecord } from './store-record.ts';
+
+/**
+ * For each kind of store: the built-in store, the start of its `identity` file, the name of `StoreContext.file`, and the names in
+ * its directory that a copy for a plugin omits.
+ */
+const STORES = {
+  logStore: {
+    builtIn: '@smalti/storage-wal',
+    identity: 'smalti wal ',
+    file: 'log.db',
+    omitted: new Set([NODE_LOCK, 'lost+found', CHECKPOINTS, MACHINE_STATE, DIVERGED, ASIDE]),
+  },
+  checkpointStore: {
+    builtIn: '@smalti/storage-chunks',
+    identity: 'smalti chunks ',
+    file: 'checkpoints.db',
+    omitted: new Set([NODE_LOCK, 'lost+found']),
+  },
+} as const;
+type StoreKind = keyof typeof STORES;
+type Store = LogStore | SnapshotStore;
+
+/** The files that a node keeps beside those of its stores. */
+const NODE_FILES =
+  /^(?:store\.json|machine|audit\.jsonl|archive\.json|restored|removed|given-up|node-id|last-open|\.smalti-.*)(?:\.new)?$/;
+
+/** A grace period so long that no chunks are garbage-collected while a tool reads the checkpoints. */
+const NEVER_MS = 86_400_000;
+/** A tool scans every pack, so that it reports each damaged batch, and uses an intact earlier copy of a damaged chunk. */
+const READ_ONLY_CHUNKS = { graceMs: NEVER_MS, verifyAtOpen: true };
+
+/** How a tool opens a directory without changing it. The built-in stores get a read-only disk, and plugins normally get a {@link StoreCopy}. */
+export interface ReadOnlyAccess {
+  /** With `shared`, a node may be using the directory. */
+  readonly readOnly: true | 'shared';
+  readonly wasRead?: (bytes: number) => void;
+}
+
+/** The directory was written by another store than the configured one. The code is `STORAGE_FOREIGN`. */
+export class OtherStore extends SmaltiError {
+  constructor(kind: StoreKind, directory: string, writtenBy: string, configured: string) {
+    const advice =
+      writtenBy === STORES[kind].builtIn
+        ? `remove plugins.${kind}`
+        : `set plugins.${kind} to that store (on the command line, in the module that --config names)`;
+    const message =
+      `${directory} was written by ${writtenBy}, and cannot be opened with ${configured}: ${advice}. ` +
+      'To change the store, replace the node with one that has an empty directory, or restore a backup';
+    super('STORAGE_FOREIGN', message, { details: { directory, kind, writtenBy, configured } });
+  }
+}
+
+/**
+ * Opens the log store and the checkpoint store of a data directory with the configured plugins, for nodes and offline commands alike. To
+ * one store, a directory written by another store looks empty, so this class records which store wrote a directory, and refuses to open
+ * it with any other store.
+ */
+export class DirectoryStores {
+  readonly #data: string;
+  readonly #plugins: NodePlugins;
+  readonly #access: ReadOnlyAccess | undefined;
+  readonly #copy: StoreCopy;
+  /** True once the directory's lock is held. `openLog` can run more than once, because it is retried if the disk was full. */
+  #isLocked = false;
+  readonly #releases: (() => Promise<void>)[] = [];
+
+  constructor(data: string, plugins: NodePlugins, access?: ReadOnlyAccess) {
+    this.#data = data;
+    this.#plugins = plugins;
+    this.#access = access;
+    this.#copy = new StoreCopy(data, access?.wasRead);
+  }
+
+  /**
+   * @param directory differs from the data directory while a restore builds the log.
+   * @throws SmaltiError `STORAGE_*`, `PLUGIN_MISMATCH`.
+   */
+  async openLog(
+    platform: Platform,
+    given: Pick<LogStoreContext, 'node'> &
+      Partial<Pick<LogStoreContext, 'accept' | 'progress'>> & { readonly wal?: WalOptions },
+    directory = this.#data,
+  ): Promise<LogStore> {
+    const { node, accept = () => {}, progress = () => {}, wal = {} } = given;
+    const factory = this.#plugins.given.logStore ?? openWal;
+    const isBuiltIn = factory === openWal;
+    const recorded = await this.#recordOf('logStore', directory, isBuiltIn);
+    if (!isBuiltIn && this.#access?.readOnly !== 'shared' && !this.#isLocked) await refuseHeld(directory);
+    const isCopied =
+      !isBuiltIn && this.#access !== undefined && !(await isKeptElsewhere('logStore', directory));
+    if (isCopied && this.#access?.readOnly === true) await this.#lockOriginal(directory);
+    const place = await this.#placeOf('logStore', directory, platform, isBuiltIn, isCopied);
+    const context = { ...place, node, accept, progress, ...(isBuiltIn ? { options: wal } : {}) };
+    const store = await this.#open<LogStoreContext, LogStore>('logStore', factory, context, recorded);
+    return await closedOnError(store, async () => {
+      // If the lock is already held at this point, the log store has taken it.
+      if (!isBuiltIn && !isCopied && this.#access?.readOnly !== 'shared') await this.#holdLock(place.disk);
+      if (recorded?.durable && recorded.incarnation !== store.identity.incarnation)
+        throw otherLog(directory, store, isCopied);
+      accept(store.groups);
+      if (this.#access !== undefined || recorded?.incarnation === store.identity.incarnation) return;
+      // These checkpoints belong to a log that was lost with the previous process.
+      if (recorded !== null) await rm(join(this.#data, CHECKPOINTS), { recursive: true, force: true });
+      await record('logStore', directory, store, store.identity);
+    });
+  }
+
+  /** @throws SmaltiError `STORAGE_*`, `PLUGIN_MISMATCH`. */
+  async openCheckpoints(platform: Platform, owner: CheckpointStoreContext['owner']): Promise<SnapshotStore> {
+    const directory = join(this.#data, CHECKPOINTS);
+    const given = this.#plugins.given.checkpointStore ?? openChunks;
+    const isBuiltIn = given === openChunks;
+    if (this.#access === undefined) await makeDirectory(directory);
+    const recorded = await this.#recordOf('checkpointStore', directory, isBuiltIn);
+    const factory =
+      isBuiltIn && this.#access !== undefined
+        ? (context: CheckpointStoreContext) => openChunks({ ...context, options: READ_ONLY_CHUNKS })
+        : given;
+    // Nothing shows whether a copy has all of a store's checkpoints, so a recovery, which has no other source, reads the original.
+    const isCopied =
+      !isBuiltIn &&
+      this.#access?.readOnly === 'shared' &&
+      !(await isKeptElsewhere('checkpointStore', directory));
+    const place = await this.#placeOf('checkpointStore', directory, platform, isBuiltIn, isCopied);
+    const store = await this.#open('checkpointStore', factory, { ...place, owner }, recorded);
+    if (this.#access !== undefined || recorded !== null) return store;
+    return await closedOnError(store, () => record('checkpointStore', directory, store, owner));
+  }
+
+  /** Replaces the paths of a plugin's temporary copy in a message with those in the data directory. */
+  withOriginalPaths(message: string): string {
+    return this.#copy.withOriginalPaths(message);
+  }
+
+  /** Releases the directory, and removes its copy. Call it after the stores have closed. */
+  async release(): Promise<void> {
+    for (const release of this.#releases.splice(0)) await release();
+    await this.#copy.remove();
+  }
+
+  async #recordOf(kind: StoreKind, directory: string, isBuiltIn: boolean): Promise<StoreRecord | null> {
+    const recorded = await readStoreRecord(directory);
+    if (recorded !== null && isBuiltIn)
+      throw new OtherStore(kind, directory, recorded.name, STORES[kind].builtIn);
+    return recorded;
+  }
+
+  async #placeOf(
+    kind: StoreKind,
+    directory: string,
+    platform: Platform,
+    isBuiltIn: boolean,
+    isCopied: boolean,
+  ): Promise<StoreContext> {
+    const { file, omitted } = STORES[kind];
+    if (this.#access === undefined || isBuiltIn) {
+      const disk = await openDisk(directory, this.#access);
+      return { ...platform, directory, disk, file: join(directory, file) };
+    }
+    // Only `disk` can be made read-only, and a plugin may use `directory` or `file` instead.
+    const copy = await this.#copy.add(directory, (name) =>
+      isCopied ? !omitted.has(name) : name.startsWith(file),
+    );
+    return {
+      ...platform,
+      directory: isCopied ? copy : directory,
+      disk: await (isCopied ? openDisk(copy) : openDisk(directory, this.#access)),
+      file: join(copy, file),
+      copyOf: directory,
+    };
+  }
+
+  /**
+   * A plugin's name is known only after the plugin has been opened. If it turns out to be the wrong plugin, it is closed again and the
+   * file that it created is removed.
+   */
+  async #open<Context extends StoreContext, Opened extends Store>(
+    kind: StoreKind,
+    factory: PluginFactory<Context, Opened>,
+    context: Context,
+    recorded: StoreRecord | null,
+  ): Promise<Opened> {
+    const directory = context.copyOf ?? context.directory;
+    const { builtIn, identity } = STORES[kind];
+    const identityFile = await readFile(join(directory, 'identity'), 'utf8').catch(() => '');
+    const writtenBy = recorded?.name ?? (identityFile.startsWith(identity) ? builtIn : null);
+    const hadFiles = (await filesOf(kind, directory)).length > 0;
+    const store = await this.#plugins.open(kind, factory, context).catch((error: unknown) => {
+      throw this.#explain(error, recorded);
+    });
+    if (writtenBy === null || writtenBy === store.descriptor.name) return store;
+    await close(store);
+    if (!hadFiles && this.#access === undefined)
+      for (const name of await filesOf(kind, directory)) await rm(join(directory, name), { force: true });
+    throw new OtherStore(kind, directory, writtenBy, store.descriptor.name);
+  }
+
+  /** Explains why a store did not open. The result names the data directory instead of its copy. */
+  #explain(error: unknown, recorded: StoreRecord | null): unknown {
+    if (!(error instanceof SmaltiError)) return error;
+    const { code, details, retryable } = error;
+    const owner =
+      recorded !== null && code === 'STORAGE_FOREIGN'
+        ? ` (the directory was written by ${recorded.name}, for node ${recorded.node})`
+        : '';
+    const message = this.withOriginalPaths(error.message) + owner;
+    // A library's own error counts as a misconfigured plugin, but here the inconsistent copy is the likelier cause.
+    if (code === 'PLUGIN_MISMATCH' && this.#copy.isTorn && !(error.cause instanceof SmaltiError))
+      return new SmaltiError('STORAGE_LOCKED', `${message} (its files changed while they were read)`, {
+        cause: error,
+      });
+    return message === error.message
+      ? error
+      : new SmaltiError(code, message, { cause: error, details, retryable });
+  }
+
+  /** Takes the lock by which other commands recognize a running node. Returns the error if it could not be taken. */
+  #holdLock(disk: Disk): Promise<DiskError | null> {
+    return new Promise((resolve) => {
+      disk.lock(NODE_LOCK, (error, lock) => {
+        this.#isLocked ||= error === null;
+        if (error === null) this.#releases.push(() => new Promise((done) => lock.release(() => done())));
+        resolve(error);
+      });
+    });
+  }
+
+  /** Keeps nodes out of the directory while a plugin reads its copy. A directory on a read-only mount cannot be locked, and needs no lock. */
+  async #lockOriginal(directory: string): Promise<void> {
+    const error = await this.#holdLock(await openDisk(directory, this.#access));
+    if (error?.code !== 'locked') return;
+    throw new SmaltiError(
+      'STORAGE_LOCKED',
+      `${directory} is in use (${error.message}); stop that process first`,
+      {
+        details: { directory },
+      },
+    );
+  }
+}
+
+/** Refuses a directory that a process on this machine has locked. It takes no lock itself. @throws SmaltiError `STORAGE_LOCKED`. */
+export async function refuseHeld(directory: string): Promise<void> {
+  const holder = await findHolder(directory, NODE_LOCK).catch(() => null);
+  if (holder === null || !holder.isSeen) return;
+  const message = `${directory} is in use by ${holder.name}. Two nodes cannot share a directory`;
+  throw new SmaltiError('STORAGE_LOCKED', message, { details: { directory } });
+}
+
+function otherLog(directory: string, { descriptor }: LogStore, isCopy: boolean): SmaltiError {
+  const advice = isCopy
+    ? '. This command opens a copy of the directory, so the log may be intact if the store derives another location from `directory` instead of `copyOf`'
+    : ', or give the node an empty directory';
+  const message =
+    `${directory}: ${descriptor.name} opened a different log from the one that this node wrote. Restore the store's files or its ` +
+    `configuration${advice}`;
+  return new (isCopy ? CopyFailed : SmaltiError)('STORAGE_FOREIGN', message, { details: { directory } });
+}
+
+async function record(
+  kind: StoreKind,
+  directory: string,
+  { descriptor: { name }, durable = false }: Store,
+  owner: Omit<StoreRecord, 'name' | 'durable'>,
+): Promise<void> {
+  if (name !== STORES[kind].builtIn) await writeStoreRecord(directory, { name, durable, ...owner });
+}
+
+/**
+ * Returns true if a plugin has used a directory, but keeps nothing in it. Such a store may derive its location from the directory's path, so it would
+ * create a new, empty store for a copy.
+ */
+async function isKeptElsewhere(kind: StoreKind, directory: string): Promise<boolean> {
+  const names = await readdir(directory).catch((): string[] => []);
+  return (
+    names.includes(STORE_RECORD) &&
+    names.every((name) => STORES[kind].omitted.has(name) || NODE_FILES.test(name))
+  );
+}
+
+/** Lists `StoreContext.file` and the files whose names add a suffix to it. */
+async function filesOf(kind: StoreKind, directory: string): Promise<string[]> {
+  const names = await readdir(directory).catch(() => []);
+  return names.filter((name) => name.startsWith(STORES[kind].file));
+}
+
+async function closedOnError<Opened extends Store>(
+  store: Opened,
+  work: () => Promise<void>,
+): Promise<Opened> {
+  try {
+    await work();
+    return store;
+  } catch (error) {
+    await close(store);
+    throw error;
+  }
+}
+
+function close(store: Store): Promise<void> {
+  return new Promise((resolve) => store.close(() => resolve()));
+}

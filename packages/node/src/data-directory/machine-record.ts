@@ -1,0 +1,60 @@
+import { readFileSync } from 'node:fs';
+import { rename, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { SmaltiError } from '@smalti/core';
+import { retryFileCall, syncFolder } from '@smalti/platform-node';
+import { KEYSPACE_SIGNATURE } from '../machine/node-machine.ts';
+
+/**
+ * The file that holds the signature of a custom state machine, because the log does not record which state machine wrote it. A node that
+ * runs the keyspace has no such file.
+ */
+const MACHINE_RECORD = 'machine';
+
+/** Returns the signature of the state machine that wrote a data directory. @throws SmaltiError `STORAGE_ACCESS`. */
+export function recordedMachine(data: string): string {
+  const path = join(data, MACHINE_RECORD);
+  try {
+    return readFileSync(path, 'utf8').replace(/\r?\n$/, '');
+  } catch (cause) {
+    const { code } = cause as NodeJS.ErrnoException;
+    if (code === 'ENOENT' || code === 'ENOTDIR' || code === 'EISDIR') return KEYSPACE_SIGNATURE;
+    throw new SmaltiError('STORAGE_ACCESS', `${path} cannot be read (${code})`, { cause });
+  }
+}
+
+/**
+ * Durably records which state machine a directory belongs to, before the directory's log is created. @throws SmaltiError `STORAGE_FULL`,
+ * `STORAGE_ACCESS`.
+ */
+export async function recordMachine(data: string, signature: string): Promise<void> {
+  if (recordedMachine(data) === signature) return;
+  const path = join(data, MACHINE_RECORD);
+  try {
+    if (signature === KEYSPACE_SIGNATURE) await rm(path);
+    else await replaceFile(path, `${signature}\n`);
+    await syncFolder(data);
+  } catch (cause) {
+    const { code } = cause as NodeJS.ErrnoException;
+    const retryable = code === 'ENOSPC' || code === 'EDQUOT';
+    const message = `${path} cannot be written (${code})`;
+    throw new SmaltiError(retryable ? 'STORAGE_FULL' : 'STORAGE_ACCESS', message, { cause, retryable });
+  }
+}
+
+async function replaceFile(path: string, text: string): Promise<void> {
+  await writeFile(`${path}.new`, text, { mode: 0o600, flush: true });
+  await retryFileCall(() => rename(`${path}.new`, path));
+}
+
+/** Returns the error for a directory or backup that a different state machine wrote. */
+export function otherMachine(where: string, written: string, configured: string): SmaltiError {
+  const describe = (signature: string): string =>
+    signature === KEYSPACE_SIGNATURE ? 'the built-in keyspace' : `the state machine ${signature}`;
+  const advice =
+    written === KEYSPACE_SIGNATURE
+      ? 'remove the option machine'
+      : 'set the option machine to that machine (on the command line, in the module that --config names)';
+  const message = `${where} holds the data of ${describe(written)}, and cannot be opened with ${describe(configured)}: ${advice}`;
+  return new SmaltiError('STORAGE_FOREIGN', message, { details: { written, configured } });
+}

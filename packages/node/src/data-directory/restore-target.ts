@@ -1,0 +1,98 @@
+import { access, mkdir, readdir, rename, rm } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { SmaltiError } from '@smalti/core';
+import { retryFileCall, syncFolder } from '@smalti/platform-node';
+import { contentOf, lockDirectory, NODE_LOCK, type Release } from './lock.ts';
+
+/* `smalti restore` and `smalti recover` build a data directory before a node starts in it. */
+
+/** The folder for checkpoints in a node's directory. */
+export const CHECKPOINTS = 'checkpoints';
+/** The restore is unfinished while this folder exists. The log is built inside it. */
+const UNFINISHED = 'restore-unfinished';
+/** The file that marks a directory as a node's data directory. */
+const IDENTITY = 'identity';
+/** Describes the possible users of a restore's target directory, for the error message. */
+const USER = 'a node or another restore';
+
+/**
+ * Refuses a directory whose restore did not finish. Call this before the node touches the directory.
+ * @throws SmaltiError `STORAGE_CORRUPT` saying what to do.
+ */
+export async function refuseUnfinished(data: string, setting = '--data'): Promise<void> {
+  if (!(await isUnfinished(data))) return;
+  const text =
+    'holds an unfinished restore: run the same smalti restore or smalti recover command again, which starts over';
+  throw new SmaltiError('STORAGE_CORRUPT', `${setting} ${resolve(data)}: ${text}`, { details: { data } });
+}
+
+/**
+ * Refuses a directory that is in use, or that contains anything but the leftovers of a restore.
+ * @throws SmaltiError `STORAGE_LOCKED`, `STORAGE_FOREIGN`.
+ */
+export async function refuseUsed(data: string): Promise<void> {
+  const found = await contentOf(data);
+  // Report a directory in use before checking its content. Do not create a lock file in a directory that has none.
+  if (found.includes(NODE_LOCK)) await (await lockDirectory(data, NODE_LOCK, USER))();
+  await refuseContent(data);
+}
+
+async function refuseContent(data: string): Promise<void> {
+  const names = (await contentOf(data)).filter((name) => name !== NODE_LOCK);
+  if (names.length === 0 || (await isUnfinished(data))) return;
+  const shown = names.slice(0, 3).join(', ');
+  const text = `is not empty (it contains ${shown}): a new node needs an empty directory, and existing data is never overwritten`;
+  throw new SmaltiError('STORAGE_FOREIGN', `--data ${resolve(data)}: ${text}`, { details: { data } });
+}
+
+/** A directory that is being built, and is locked against other processes. */
+export interface Unfinished {
+  /** The temporary folder for the log. Checkpoints are written to their final location. */
+  readonly log: string;
+  readonly release: Release;
+}
+
+/**
+ * Starts building a directory, which must be empty or hold the leftovers of an earlier attempt. No node starts in it until
+ * {@link finishRestore}.
+ * @throws SmaltiError `STORAGE_LOCKED`, `STORAGE_FOREIGN`, `STORAGE_ACCESS`.
+ */
+export async function beginRestore(data: string): Promise<Unfinished> {
+  const release = await lockDirectory(data, NODE_LOCK, USER);
+  try {
+    // Check again under the lock: another process may have used the directory in the meantime.
+    await refuseContent(data);
+    const log = join(data, UNFINISHED);
+    await mkdir(log, { recursive: true, mode: 0o700 });
+    await syncFolder(data);
+    for (const name of await contentOf(data))
+      if (name !== UNFINISHED && name !== NODE_LOCK) await rm(join(data, name), { recursive: true });
+    for (const name of await readdir(log)) await rm(join(log, name), { recursive: true });
+    return { log, release };
+  } catch (error) {
+    await release();
+    throw error;
+  }
+}
+
+/** Turns the directory into a node's data directory. Its contents must be durable and closed, and its lock must still be held. */
+export async function finishRestore(data: string): Promise<void> {
+  const log = join(data, UNFINISHED);
+  const names = (await contentOf(log)).filter((name) => name !== NODE_LOCK);
+  // Move the `identity` file last: without it, the other files do not count as a log.
+  for (const name of names.filter((each) => each !== IDENTITY))
+    await retryFileCall(() => rename(join(log, name), join(data, name)));
+  await syncFolder(data);
+  if (names.includes(IDENTITY)) await retryFileCall(() => rename(join(log, IDENTITY), join(data, IDENTITY)));
+  await syncFolder(data);
+  await rm(log, { recursive: true });
+  await syncFolder(data);
+}
+
+/** Returns true if a restore has begun in the directory, and has not finished. */
+export async function isUnfinished(data: string): Promise<boolean> {
+  return await access(join(data, UNFINISHED)).then(
+    () => true,
+    () => false,
+  );
+}

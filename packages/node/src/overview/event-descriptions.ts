@@ -1,0 +1,136 @@
+import type { GroupEvent } from '@smalti/raft';
+import type { AuditEntry } from '../audit/audit-entry.ts';
+import { byName } from '../text/natural-order.ts';
+import type { EventReport } from '../view/view.ts';
+
+type Words = Omit<EventReport, 'time'>;
+type EventOf<Type extends GroupEvent['type']> = Extract<GroupEvent, { readonly type: Type }>;
+
+/** Describes an event that the node `self` has observed. Returns null for events that only programs need. */
+export function inWords(event: GroupEvent, self: string): EventReport | null {
+  const words = wordsOf(event, self);
+  return words === null ? null : { time: event.time, ...words };
+}
+
+/** Describes an admin operation. */
+export function orderInWords({ time, node, detail, by, outcome }: AuditEntry): EventReport {
+  const key = `order ${node} ${time} ${detail}`;
+  const text = `${detail}: requested on ${node} by ${by}`;
+  if (outcome === 'done') return { time, key, tone: 'plain', text };
+  return { time, key, tone: 'bad', text: `${text}; failed: ${outcome}` };
+}
+
+function wordsOf(event: GroupEvent, self: string): Words | null {
+  switch (event.type) {
+    case 'leader':
+      return event.leader === null
+        ? bad(`lost ${self}`, `${self} has no leader`)
+        : good(`leader ${event.term}`, `${event.leader} became leader in term ${event.term}`);
+    case 'online':
+      return event.online
+        ? good(`online ${self}`, `${self} is online`)
+        : bad(`offline ${self}`, `${self} is offline`);
+    case 'bonded':
+      return good(`reached ${event.peer}`, `${event.peer} is reachable`);
+    case 'unbonded':
+      return event.code === 'DEPARTED'
+        ? plain(`gone ${event.peer}`, `${event.peer} has shut down or left`)
+        : bad(`gone ${event.peer}`, `${event.peer} is unreachable`);
+    case 'refused':
+      return refused(event, self);
+    case 'configuration':
+      return members(event);
+    case 'catch-up':
+      return catchUp(event, self);
+    case 'checkpoint':
+      return checkpoint(event, self);
+    case 'machine-failed':
+      return bad(`failed ${self}`, `${self} stopped applying entries: ${event.error.message}`);
+    case 'skip':
+      return plain(
+        `skip ${event.entry.index}`,
+        `${event.by} skipped entry ${count(event.entry.index)}: ${event.reason}`,
+      );
+    case 'disk':
+      return event.full
+        ? bad(`disk ${self}`, `the disk of ${self} is full`)
+        : good(`disk ${self}`, `the disk of ${self} has free space again`);
+    case 'note':
+      return event.level === 'warn' ? bad(`note ${event.text}`, `${self}: ${event.text}`) : null;
+    case 'removed':
+      return plain(`removed ${self}`, `${self} was removed from the group`);
+    case 'stopped':
+      return bad(`stopped ${self}`, `${self} has stopped: ${event.error.message}`);
+    case 'role':
+    case 'doubt':
+    case 'missed':
+      return null;
+  }
+}
+
+/** Ignores the refusals that repeat while a peer is down, because the peer's disconnection has already been reported. */
+function refused({ refusal }: EventOf<'refused'>, self: string): Words | null {
+  const { code, claimed, address, detail } = refusal;
+  if (code === 'LINK_LOST' || code === 'DEPARTED' || code === 'HANDSHAKE_TIMEOUT') return null;
+  const who = claimed ?? address;
+  return bad(`refused ${who} ${code}`, `${self} and ${who} cannot connect: ${detail}`);
+}
+
+function members({ voters, learners, outgoing }: EventOf<'configuration'>): Words {
+  const names = (list: readonly { readonly id: string }[]): string => {
+    return list
+      .map(({ id }) => id)
+      .sort(byName)
+      .join(', ');
+  };
+  const learning =
+    learners.length === 0 ? '' : `; learner${learners.length === 1 ? '' : 's'}: ${names(learners)}`;
+  const leaving = outgoing.length === 0 ? '' : `, replacing ${names(outgoing)}`;
+  const text = `voter${voters.length === 1 ? '' : 's'}: ${names(voters)}${leaving}${learning}`;
+  return plain(`members ${text}`, text);
+}
+
+function catchUp(event: EventOf<'catch-up'>, self: string): Words | null {
+  switch (event.stage) {
+    case 'opened': {
+      const lacks = event.ceiling - event.position.index;
+      const what = lacks > 0 ? `at least ${count(lacks)} entries` : 'missing entries';
+      return plain(`catch-up ${self}`, `${self} is fetching ${what} from its peers`);
+    }
+    case 'done':
+      return good(`caught-up ${self}`, `${self} has caught up`);
+    case 'failed':
+      return bad(
+        `catch-up ${self}`,
+        `${self} could not catch up yet${event.reason === null ? '' : `: ${event.reason}`}`,
+      );
+    default:
+      return null;
+  }
+}
+
+function checkpoint(event: EventOf<'checkpoint'>, self: string): Words {
+  if (event.stage === 'repaired') return good(`repaired ${self}`, `the state of ${self} was repaired`);
+  const at = count(event.marker.index);
+  const key = `checkpoint ${event.marker.index} ${event.stage}`;
+  switch (event.stage) {
+    case 'agreed':
+      return plain(key, `a checkpoint was taken at entry ${at}`);
+    case 'diverged':
+      return bad(
+        `${key} ${self}`,
+        `the state of ${self} diverged from the majority at entry ${at}, and is being repaired`,
+      );
+    default:
+      return bad(key, `there was no agreement on a checkpoint at entry ${at}`);
+  }
+}
+
+/** Avoids `toLocaleString`, whose first call loads locale data and would delay commands by 20 ms or more. */
+function count(number: number): string {
+  return String(number).replace(/\B(?=(\d{3})+$)/g, ',');
+}
+
+const good = (key: string, text: string): Words => ({ key, tone: 'good', text });
+const bad = (key: string, text: string): Words => ({ key, tone: 'bad', text });
+const plain = (key: string, text: string): Words => ({ key, tone: 'plain', text });

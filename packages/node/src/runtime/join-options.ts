@@ -1,0 +1,94 @@
+import {
+  type AnyStateMachine,
+  CHECKPOINT_VERSION,
+  type CheckpointFormat,
+  type PartArchive,
+  SmaltiError,
+  type TicketValidator,
+} from '@smalti/core';
+import { dnsDiscovery } from '@smalti/platform-node';
+import { autopilot, type CheckpointOptions, type JoinOptions, type Order } from '@smalti/raft';
+import type { NodePlugins } from '../plugins/node-plugins.ts';
+import type { AllSettings } from '../settings/settings.ts';
+import { Ticket } from '../tickets/ticket.ts';
+import { NO_ADDRESS } from './portless.ts';
+import { BUILT_IN_SIGNATURE, strategies } from './sync-strategies.ts';
+
+/**
+ * Chunks average 16 KiB, and values of up to 32 KiB share a chunk with others. Each chunk has a fixed cost to write, fetch, store and
+ * read, equal to that of a few KiB of data. With smaller chunks, a state of small values would have millions of chunks. Changing a value
+ * rewrites its chunk.
+ */
+const FORMAT: CheckpointFormat = {
+  version: CHECKPOINT_VERSION,
+  minBytes: 8 * 1024,
+  targetBytes: 16 * 1024,
+  maxBytes: 32 * 1024,
+};
+
+/** Returns the options with which a node joins or bootstraps its group. */
+export function joinOptions(
+  settings: AllSettings,
+  keys: readonly Uint8Array[],
+  machine: AnyStateMachine,
+  checkpoints: Pick<CheckpointOptions, 'store' | 'saver'> | null,
+  ordered: (order: Order) => void,
+  plugins: NodePlugins,
+  archive: PartArchive | null = null,
+): JoinOptions<unknown, unknown, unknown> {
+  const { id: self, bootstrap, join, preference, cluster, group, timing, limits } = settings;
+  // A node that bootstraps without peers is the group's only member.
+  const alone = bootstrap && Object.keys(settings.peers).length === 0;
+  const { discover, voters, autoInit = false, ephemeral = false } = settings;
+  const given = discover === undefined ? plugins.given.discovery : dnsDiscovery(discover);
+  const discovery = typeof given === 'function' ? given() : given;
+  plugins.use('discovery', [discovery]);
+  const { paging } = settings;
+  if (paging && checkpoints === null) {
+    const text = `the option paging needs a state machine with snapshots, which ${machine.descriptor.name} lacks: remove the option`;
+    throw new SmaltiError('PLUGIN_MISMATCH', text, { details: { option: 'paging' } });
+  }
+  return {
+    keys,
+    machine,
+    sync: strategies(plugins, settings.sync, archive),
+    namedBy: [{ signature: BUILT_IN_SIGNATURE }],
+    peers: alone ? { [self]: settings.advertise ?? (settings.listen || NO_ADDRESS) } : settings.peers,
+    bootstrap,
+    join,
+    ...(discovery === undefined ? {} : { discovery, autoInit }),
+    ...(voters === undefined ? {} : { voters }),
+    ephemeral,
+    preference,
+    policy: settings.policy === 'none' ? null : autopilot(settings.autopilot),
+    ...(cluster === null ? {} : { cluster }),
+    ...(group === null ? {} : { group }),
+    timing,
+    limits,
+    ...(checkpoints === null
+      ? {}
+      : {
+          checkpoints: { ...settings.checkpoints, ...checkpoints, format: FORMAT, ...(paging && { paging }) },
+        }),
+    ordered,
+  };
+}
+
+/** Returns the options with which a node presents its own ticket, and checks the tickets of joining processes. */
+export function joinTicketOptions(
+  { joinTicket, requireJoinTicket }: AllSettings,
+  validator: TicketValidator | null,
+  wallNow: () => number,
+): Pick<JoinOptions<unknown, unknown, unknown>, 'ticket' | 'checkJoiner'> {
+  const checkJoiner = async (id: string, ticket: string): Promise<void> => {
+    if (ticket === '')
+      throw new Error(
+        'the group requires a ticket to join: set SMALTI_JOIN_TICKET, or the option joinTicket',
+      );
+    (await Ticket.validate(validator, ticket, wallNow())).require('join', id);
+  };
+  return {
+    ...(joinTicket === undefined ? {} : { ticket: joinTicket.trim() }),
+    ...(requireJoinTicket ? { checkJoiner } : {}),
+  };
+}

@@ -1,0 +1,27 @@
+import type { LogStore, SnapshotStore } from '@smalti/core';
+import type { Platform } from '@smalti/raft';
+import type { Heap } from '../memory/heap.ts';
+import type { Plugins } from '../plugins/kinds.ts';
+import type { LoadProtocols } from '../servers/protocols.ts';
+
+/** The dependencies that a program supplies to every node that it starts. */
+export interface NodeParts {
+  /** The program's default plugins. The `plugins` setting overrides them, separately for each kind of plugin. */
+  readonly plugins?: Plugins;
+  /** Required if the node opens a Redis or HTTP port. */
+  readonly loadProtocols?: LoadProtocols;
+  /** Set this if nothing can read the node's metrics. The metrics code is then not loaded. */
+  readonly withoutMetrics?: boolean;
+  /**
+   * Replaces the clock and the other platform services of Node.js, for a node on virtual time. Such a node does not watch the process's
+   * memory.
+   */
+  readonly ports?: Pick<Platform, 'clock' | 'scheduler' | 'random'>;
+  /** The memory that a node with `ports` watches instead. */
+  readonly heap?: Heap;
+  /** Creates the stores of a node without a data directory. By default they are new and empty. */
+  readonly memoryStores?: (platform: Platform) => {
+    readonly log: LogStore;
+    readonly checkpoints: SnapshotStore;
+  };
+}

@@ -1,0 +1,254 @@
+import { type Logger, SmaltiError, type TicketValidator } from '@smalti/core';
+import { nodeClock } from '@smalti/platform-node';
+import { Access, isLoopback } from '../network/access.ts';
+import { NodeTls } from '../network/node-tls.ts';
+import type { KvTraffic } from '../service/kv-traffic.ts';
+import { type NodeService, usesKeyspace } from '../service/node-service.ts';
+import { certificateOf } from '../settings/certificates.ts';
+import { checked } from '../settings/flag-values.ts';
+import { requireTicketClaims } from '../settings/node-settings.ts';
+import { passwordsOf } from '../settings/passwords.ts';
+import { type SettingsOrigin, settingName } from '../settings/schema.ts';
+import type { AllSettings } from '../settings/settings.ts';
+import { UsageError } from '../settings/usage-error.ts';
+import { decodeText } from '../text/text-encoding.ts';
+import { JwtValidator } from '../tickets/jwt-validator.ts';
+import { RemoteKeySet } from '../tickets/remote-key-set.ts';
+import type { LoadProtocols, ProtocolServer, ServedSettings } from './protocols.ts';
+import { LiveFiles } from './reloaded-files.ts';
+
+const NOTHING = Buffer.alloc(0);
+
+/** The settings of the protocol servers, and those of an identity provider, which no protocol server reads. */
+type ServerSettings = ServedSettings & Pick<AllSettings, 'ticketJwksUrl' | 'ticketIssuer' | 'ticketClientId'>;
+
+/** The servers of a node, and their access control. A protocol's code is loaded only if that protocol is served. */
+export class NodeServers {
+  /** The listening addresses, with their actual ports; null for a protocol that is not served. */
+  resp: string | null = null;
+  http: string | null = null;
+  /** The TLS configuration, which the peer port uses too. */
+  tls: NodeTls | null = null;
+  /** Verifies the tickets of clients and of joining processes; null if the node accepts none. */
+  tickets: TicketValidator | null = null;
+  /** A warning, with advice, if other machines can use a port without a password; otherwise null. */
+  exposed: string | null = null;
+  readonly #files: LiveFiles;
+  #keySet: RemoteKeySet | undefined;
+  readonly #servers: ProtocolServer[] = [];
+  readonly #serverOf: { redis: ProtocolServer | null; http: ProtocolServer | null } = {
+    redis: null,
+    http: null,
+  };
+  readonly #ports: ClientPort[] = [];
+
+  private constructor(logger: Logger) {
+    this.#files = new LiveFiles(logger);
+  }
+
+  /** @throws SmaltiError `ADDRESS_IN_USE`, `BAD_OPTION`. Nothing is left open after a failure. */
+  static async open(
+    service: NodeService,
+    settings: ServerSettings,
+    logger: Logger,
+    load?: LoadProtocols,
+  ): Promise<NodeServers> {
+    const servers = new NodeServers(logger);
+    try {
+      await servers.#open(service, settings, logger, load ?? missingProtocols);
+      return servers;
+    } catch (error) {
+      await servers.close();
+      throw error;
+    }
+  }
+
+  /** The connection and request counts of the servers. */
+  get traffic(): KvTraffic {
+    const { redis, http } = this.#serverOf;
+    return { redis: redis?.counts ?? null, http: http?.counts ?? null };
+  }
+
+  /** True if any files are reloaded while the servers run. */
+  get hasLiveFiles(): boolean {
+    return !this.#files.isEmpty;
+  }
+
+  /** Reloads the servers' reloadable files now. This also happens automatically, a few seconds after they change. Never rejects. */
+  async readFilesAgain(): Promise<void> {
+    await this.#files.poll(true);
+  }
+
+  /** Stops accepting clients, and serves the connected ones until they are disconnected, for at most `mostMs`. */
+  async drain(mostMs: number): Promise<void> {
+    await Promise.all(this.#servers.map((server) => server.drain(mostMs)));
+  }
+
+  async close(): Promise<void> {
+    this.#files.close();
+    this.#keySet?.close();
+    await Promise.all(this.#servers.map((server) => server.close()));
+  }
+
+  async #open(
+    service: NodeService,
+    settings: ServerSettings,
+    logger: Logger,
+    load: LoadProtocols,
+  ): Promise<void> {
+    const access = await accessOf(settings, this.#files);
+    if (settings.ticketJwksUrl !== undefined) {
+      // `KvNode.start` also takes settings that a program has built itself, which no parser has checked.
+      requireTicketClaims(settings, settingName(settings, 'ticketJwksUrl'));
+      const clock = service.ports?.clock ?? nodeClock;
+      this.#keySet = new RemoteKeySet(settings.ticketJwksUrl, { clock, fetch, logger });
+    }
+    this.tickets = await ticketValidatorOf(settings, this.#files, this.#keySet, logger);
+    access.tickets = this.tickets;
+    if (this.tickets !== null && !access.needsPassword && (settings.resp ?? settings.http) !== null) {
+      const rule =
+        'is missing: a node that accepts tickets needs a password; otherwise clients without a ticket would have full access';
+      throw new UsageError(settingName(settings, 'passwordFile'), undefined, rule);
+    }
+    this.tls = await tlsOf(settings, this.#files, logger);
+    const deps = { service, settings, logger, access, tls: this.tls };
+    if (settings.resp !== null) {
+      if (!usesKeyspace(service)) {
+        const rule = `needs the built-in keyspace, but this node runs the state machine ${service.machine.descriptor.name}: remove this setting`;
+        throw new UsageError(settingName(settings, 'resp'), settings.resp, rule);
+      }
+      const resp = await (await load()).resp({ ...deps, service });
+      this.resp = await this.#listen(resp, settingName(settings, 'resp'), settings.resp);
+      this.#serverOf.redis = resp;
+    }
+    if (settings.http !== null) {
+      const http = await (await load()).http(deps);
+      this.http = await this.#listen(http, settingName(settings, 'http'), settings.http);
+      this.#serverOf.http = http;
+    }
+    this.exposed = exposureOf(this.#ports, access, settings);
+    if (this.exposed !== null) logger.warn(this.exposed);
+  }
+
+  async #listen(server: ProtocolServer, flag: string, given: string): Promise<string> {
+    const port = await server.listen(given, flag);
+    this.#servers.push(server);
+    this.#ports.push({ flag, given, boundTo: server.boundTo });
+    return `${given.slice(0, given.lastIndexOf(':'))}:${port}`;
+  }
+}
+
+function missingProtocols(): never {
+  throw new SmaltiError(
+    'BAD_OPTION',
+    'cannot open a Redis or HTTP port without protocol servers: pass loadProtocols, or use @smalti/server',
+  );
+}
+
+async function accessOf(settings: ServedSettings, files: LiveFiles): Promise<Access> {
+  const { passwords = [], passwordFile: file = null, protectedMode = false } = settings;
+  const access = new Access(passwords, protectedMode);
+  if (file !== null) {
+    const flag = settingName(settings, 'passwordFile');
+    await files.add([{ flag, file }], ([bytes = NOTHING]) => {
+      access.accept(passwordsOf(file, bytes, flag));
+    });
+  }
+  return access;
+}
+
+async function ticketValidatorOf(
+  settings: ServerSettings,
+  files: LiveFiles,
+  keySet: RemoteKeySet | undefined,
+  logger: Logger,
+): Promise<TicketValidator | null> {
+  const {
+    ticketKey,
+    ticketKeyFile: file,
+    ticketAudience: audience,
+    ticketClientId: clientId,
+    ticketIssuer: issuer,
+    plugins,
+  } = settings;
+  if (plugins?.ticketValidator !== undefined) return withFailureLog(plugins.ticketValidator, logger);
+  const validator = new JwtValidator({ audience, clientId, issuer, keySet });
+  if (file !== undefined) {
+    const flag = settingName(settings, 'ticketKeyFile');
+    await files.add([{ flag, file }], ([bytes = NOTHING]) => {
+      checked(flag, file, () => validator.accept(decodeText(bytes)));
+    });
+    return validator;
+  }
+  if (ticketKey === undefined) return keySet === undefined ? null : validator;
+  return checked(settingName(settings, 'ticketKey'), undefined, () => validator.accept(ticketKey));
+}
+
+/**
+ * Wraps a ticket validator to log its failures, not counting denied tickets. Only the first failure of a series is logged. Clients
+ * retry, so logging each one would flood the log.
+ */
+function withFailureLog(validator: TicketValidator, logger: Logger): TicketValidator {
+  let isFailing = false;
+  return {
+    descriptor: validator.descriptor,
+    async validate(ticket, now) {
+      try {
+        const claims = await validator.validate(ticket, now);
+        isFailing = false;
+        return claims;
+      } catch (error) {
+        if (error instanceof SmaltiError && error.code === 'DENIED') throw error;
+        if (!isFailing) logger.warn('the ticket validator failed', { error });
+        isFailing = true;
+        throw error;
+      }
+    },
+  };
+}
+
+async function tlsOf(settings: ServedSettings, files: LiveFiles, logger: Logger): Promise<NodeTls | null> {
+  const { tls: named = null } = settings;
+  if (named === null) return null;
+  const { certFile, keyFile, optional } = named;
+  const made: NodeTls[] = [];
+  const both = [
+    { flag: settingName(settings, 'tlsCertFile'), file: certFile },
+    { flag: settingName(settings, 'tlsKeyFile'), file: keyFile },
+  ];
+  await files.add(both, ([cert = NOTHING, key = NOTHING]) => {
+    const certificate = certificateOf(named, cert, key, settings);
+    const until = certificate.until.toISOString();
+    if (certificate.until.getTime() < Date.now())
+      logger.warn('the certificate has expired: clients will reject it', { certFile, until });
+    const [tls] = made;
+    if (tls === undefined) made.push(new NodeTls(certificate, optional));
+    else tls.renew(certificate);
+  });
+  return made[0] ?? null;
+}
+
+/** A client port: the flag that sets it, the value that was given, and the address that it is bound to. */
+export interface ClientPort {
+  readonly flag: string;
+  readonly given: string;
+  readonly boundTo: string;
+}
+
+/** Returns a warning, with advice, if other machines can use any of the ports without a password; otherwise null. */
+export function exposureOf(
+  ports: readonly ClientPort[],
+  access: Access,
+  origin: SettingsOrigin = {},
+): string | null {
+  if (access.needsPassword || access.protectedMode) return null;
+  const open = ports
+    .filter(({ boundTo }) => !isLoopback(boundTo))
+    .map(({ flag, given }) => `${flag} ${given}`);
+  if (open.length === 0) return null;
+  return (
+    `anyone who can reach ${open.join(' or ')} can read and change all data: set a password with ` +
+    `${settingName(origin, 'passwordFile')}, or restrict the node to local clients with ` +
+    `${settingName(origin, 'protectedMode')}`
+  );
+}

@@ -1,0 +1,50 @@
+import type { CommandReport } from '../view/view.ts';
+
+/** How long a sample stays in the report. */
+const LATELY_MS = 10_000;
+/** The maximum number of samples taken between two reports. */
+const AT_A_TIME = 64;
+
+/** Commands with the same latency, and the time at which they were answered. */
+interface Taken {
+  readonly at: number;
+  readonly ms: number;
+  readonly times: number;
+}
+
+/** Samples the recent latency of client commands. It takes a few samples after each report, and none while no reports are requested. */
+export class CommandTimes {
+  readonly #now: () => number;
+  #taken: Taken[] = [];
+  #left = 0;
+
+  constructor(now: () => number = () => performance.now()) {
+    this.#now = now;
+  }
+
+  /** Records that `times` commands were answered after `ms` milliseconds. */
+  took(ms: number, times: number): void {
+    if (this.#left === 0) return;
+    this.#left--;
+    this.#taken.push({ at: this.#now(), ms, times });
+  }
+
+  /** Returns the latency percentiles, or null if there are no samples, and enables the next round of sampling. */
+  report(): CommandReport | null {
+    this.#left = AT_A_TIME;
+    const since = this.#now() - LATELY_MS;
+    this.#taken = this.#taken.filter(({ at }) => at > since);
+    if (this.#taken.length === 0) return null;
+    const sorted = this.#taken.toSorted((a, b) => a.ms - b.ms);
+    const looked = sorted.reduce((sum, { times }) => sum + times, 0);
+    const below = (share: number): number => {
+      let left = Math.ceil(looked * share);
+      for (const { ms, times } of sorted) {
+        left -= times;
+        if (left <= 0) return ms;
+      }
+      return 0;
+    };
+    return { looked, halfMs: below(0.5), mostMs: below(0.99) };
+  }
+}

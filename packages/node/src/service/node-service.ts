@@ -1,0 +1,171 @@
+import {
+  type AnyCheckedMachine,
+  type AnyStateMachine,
+  CheckedMachine,
+  type Clock,
+  type Cursor,
+  type Meter,
+  type Random,
+  type Scheduler,
+} from '@smalti/core';
+import type { KvCommand, KvMachine, KvQuery, KvResult } from '@smalti/keyspace';
+import type { Group, GroupHandle } from '@smalti/raft';
+import type { AuditEntry, AuditOrder } from '../audit/audit-entry.ts';
+import { type GroupOf, isKeyspace } from '../machine/node-machine.ts';
+import type { PluginStatus } from '../plugins/node-plugins.ts';
+import type { DiskUse, Misfortune, RehearsalView } from '../view/view.ts';
+import type { ArchiveStatus } from './archive-status.ts';
+import type { CommandTimes } from './command-times.ts';
+import type { KvCheckpoints } from './kv-checkpoints.ts';
+import type { KvMemory } from './kv-memory.ts';
+import type { KvTraffic } from './kv-traffic.ts';
+
+export type KvGroup = Group<KvCommand, KvQuery, KvResult>;
+export type KvHandle = GroupHandle<KvCommand, KvQuery, KvResult>;
+
+/** The interface between a node that runs the keyspace and its servers. */
+export interface KvService extends NodeService<KvMachine> {
+  readonly group: KvGroup | null;
+}
+
+/** Returns true if the node runs the keyspace, and false if it runs a custom machine. */
+export function usesKeyspace(service: NodeService): service is KvService {
+  return isKeyspace(service.machine);
+}
+
+/** Returns the node's state machine, wrapped so that a result of the wrong shape throws an error that names the method. */
+export function checkedMachineOf({ checkedMachine, machine }: NodeService): AnyCheckedMachine {
+  return checkedMachine ?? CheckedMachine.of(machine);
+}
+
+/** The interface between a node and its servers, whichever state machine the node runs. */
+export interface NodeService<Machine = AnyStateMachine> {
+  /** The node's id, version and addresses, for status replies. */
+  readonly node: {
+    readonly id: string;
+    readonly version: string;
+    readonly listen: string;
+    readonly resp: string;
+    readonly http: string;
+  };
+  /** The group's state machine. Reading it directly returns this node's local state, which may be stale. */
+  readonly machine: Machine;
+  /** Makes the calls of a custom machine, and checks their results. */
+  readonly checkedMachine?: AnyCheckedMachine;
+  /** Null while the log is being opened, and again when the node stops. */
+  readonly group: GroupOf<Machine> | null;
+  /** The group's scheduler, which the servers share; absent if they use their own. */
+  readonly scheduler?: Scheduler;
+  /** The clock and the randomness that the node runs on; absent if they are those of Node.js. */
+  readonly ports?: { readonly clock: Clock; readonly random: Random };
+  /** Resolves when the group exists, or at the latest after a client's usual timeout for finding a leader. */
+  opened(): Promise<void>;
+  /** Null while there is no group, and if the node keeps no checkpoints. */
+  readonly checkpoints: KvCheckpoints | null;
+  /** True while this node is the leader or follows one, provided that it has applied the backlog of committed entries. */
+  readonly online: boolean;
+  /**
+   * The reason why this node counts as ready while offline: it is waiting for peers that may be started only once this node is ready.
+   * Otherwise null.
+   */
+  readonly awaitedPeers: string | null;
+  /** A warning, with advice, if other machines can use a port without a password; otherwise null or absent. */
+  readonly exposed?: string | null;
+  /** Null or absent if memory is not measured, in which case this node refuses nothing for lack of its own memory. */
+  readonly memory?: KvMemory | null;
+  /** Null or absent if the node has no directory, or has not measured it yet. */
+  readonly disk?: DiskUse | null;
+  /** The shortest election timeout, if it is not the default. A longer one allows larger commands. */
+  readonly electionMinMs?: number | undefined;
+  /** The keyspace notification flags, used unless the group has stored its own. Default: none. */
+  readonly notifyKeyspaceEvents?: string | undefined;
+  /** The master names that `SENTINEL MASTERS` lists. Default: `mymaster`. */
+  readonly sentinelNames?: readonly string[] | undefined;
+  /** The certificate's expiry, and whether clients may connect without TLS; null or absent if there is no certificate. */
+  readonly tls?: { readonly until: Date; readonly optional: boolean } | null;
+  /** The view of the whole cluster; null or absent if the node provides none. */
+  readonly overview?: KvOverview | null;
+  /** The latency of client commands; null or absent if it is not sampled. */
+  readonly times?: CommandTimes | null;
+  /** The node's metrics; null or absent if it collects none. */
+  readonly metrics?: KvMetrics | null;
+  /** The connection and request counts of the servers; null or absent if they are unknown. */
+  readonly traffic?: KvTraffic | null;
+  /** The audit log. Null until the Raft log is open; null or absent if the node keeps none. */
+  readonly audit?: KvAudit | null;
+  /** The checkpoint archive; null or absent if the node has none. */
+  readonly archive?: { readonly status: ArchiveStatus } | null;
+  /** The backups that earlier clusters have left in the archive; null or absent if the node has no archive. */
+  readonly earlierBackups?: KvEarlierBackups | null;
+  /** Adds an admin operation to the audit log and to the dashboard's events. */
+  recordOrder?(order: AuditOrder): void;
+  /** The plugins in use; absent if the caller composed the node itself. */
+  readonly plugins?: { readonly status: readonly PluginStatus[] };
+  /** Null or absent if tracing is off. */
+  readonly tracer?: KvTracer | null;
+  /** Null or absent unless `smalti start` runs this node. */
+  readonly rehearsal?: KvRehearsal | null;
+}
+
+/** The backups of other clusters in a node's archive. */
+export interface KvEarlierBackups {
+  /** Returns a warning against a new cluster if there are such backups, or if the archive has not been listed in time; otherwise null. */
+  warningWithin(timeoutMs: number): Promise<string | null>;
+}
+
+/** The admin operations that this node received, and their requesters. */
+export interface KvAudit {
+  /** The entries, oldest first. */
+  readonly entries: readonly AuditEntry[];
+}
+
+/** The part of a node's metrics that its servers need. */
+export interface KvMetrics {
+  /** Receives the servers' measurements. */
+  readonly meter: Meter;
+  /** Returns all metrics in the Prometheus text format. */
+  text(): Promise<string>;
+}
+
+/** The whole cluster, as one node knows it. */
+export interface KvOverview {
+  /** Returns a `ClusterView` as JSON, computed at most once a second for all callers; null while there is no group. */
+  look(): Promise<string> | null;
+}
+
+/** Injects faults into the nodes of `smalti start`, to demonstrate how the others react. */
+export interface KvRehearsal {
+  /** The demo nodes and their injected faults; null until they are known. */
+  readonly view: RehearsalView | null;
+  /** Injects the fault. `view` shows when it has taken effect. */
+  strike(node: string, misfortune: Misfortune): void;
+  /** Starts or stops the continuous demo writes. */
+  write(isWanted: boolean): void;
+}
+
+type Work<Answer> = () => Promise<Answer>;
+
+/** Records a span, with its outcome, for each command and query. */
+export interface KvTracer {
+  /** Traces a call of the program itself. The active span becomes the parent. */
+  ofProgram<Answer extends { readonly at: Cursor }>(operation: string, work: Work<Answer>): Promise<Answer>;
+  /** Traces an HTTP request with this `traceparent` header. A request without one belongs to no trace, and gets no span. */
+  ofRequest<Answer extends { readonly at: Cursor }>(
+    operation: string,
+    header: string | undefined,
+    work: Work<Answer>,
+  ): Promise<Answer>;
+}
+
+/**
+ * Returns the current time on the clock by which keys expire, in milliseconds since 1970. It falls back to this node's clock while group
+ * time is unknown.
+ */
+export function timeOf({ group, machine }: Pick<KvService, 'group' | 'machine'>): number {
+  return group?.time ?? Math.max(machine.time, Date.now() + machine.leadMs);
+}
+
+/** Returns the current calendar time, in milliseconds since 1970. It is the time to show to people and to Redis clients. */
+export function calendarTimeOf(service: Pick<KvService, 'group' | 'machine'>): number {
+  return timeOf(service) - service.machine.leadMs;
+}

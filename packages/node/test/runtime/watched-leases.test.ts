@@ -1,0 +1,61 @@
+import { checkedSnapshotStore, nameOfPart, type SnapshotStore } from '@smalti/core';
+import { nodePlatform } from '@smalti/platform-node';
+import { MemorySnapshotStore } from '@smalti/storage-memory';
+import { describe, expect, it } from 'vitest';
+import { WatchedLeases } from '../../src/runtime/watched-leases.ts';
+
+const ROOT = 'ab'.repeat(32) as never;
+
+it('reports that the store has failed', async () => {
+  const store = new MemorySnapshotStore(nodePlatform());
+  const fault = new Promise<string>((resolve) => {
+    new WatchedLeases(store, { now: () => 0 }).onFault(({ code }) => resolve(code));
+  });
+  store.fail();
+  expect(await fault).toBe('STORAGE_FAILED');
+});
+
+describe('checkpoint leases', () => {
+  it('are reported for as long as they last', () => {
+    let time = 1_000;
+    const store = new WatchedLeases(new MemorySnapshotStore(nodePlatform()), { now: () => time });
+    const [cut, read] = [store.lease(null, 1_500), store.lease(ROOT, 2_000)];
+    expect(store.leases).toEqual([
+      { root: null, leftMs: 500 },
+      { root: ROOT, leftMs: 1_000 },
+    ]);
+    cut.renew(1_700);
+    // Renewing never shortens the lease.
+    read.renew(1_010);
+    time += 600;
+    expect(store.leases).toEqual([
+      { root: null, leftMs: 100 },
+      { root: ROOT, leftMs: 400 },
+    ]);
+    read.release();
+    expect(store.leases).toEqual([{ root: null, leftMs: 100 }]);
+    time += 100;
+    cut.renew(10_000);
+    expect(store.leases).toEqual([]);
+  });
+});
+
+describe.each([
+  ['the lease watcher', (store: SnapshotStore): SnapshotStore => new WatchedLeases(store, { now: () => 0 })],
+  ['the checks of a store', (store: SnapshotStore) => checkedSnapshotStore(store, nodePlatform())],
+])('%s', (_, wrap) => {
+  it('has getNow only if the store has it', () => {
+    const store = new MemorySnapshotStore(nodePlatform());
+    const bytes = Uint8Array.of(1, 2, 3);
+    const name = nameOfPart(bytes, nodePlatform().hasher);
+    store.data.parts.set(name, bytes);
+    expect([wrap(store).getNow?.(name), wrap(store).getNow?.(ROOT)]).toEqual([bytes, null]);
+    expect('getNow' in wrap(Object.assign(store, { getNow: undefined }))).toBe(false);
+  });
+});
+
+it.each([undefined, 'text', Promise.resolve(null)])('names getNow if it returns %o', (result) => {
+  const store = Object.assign(new MemorySnapshotStore(nodePlatform()), { getNow: () => result });
+  const checked = checkedSnapshotStore(store, nodePlatform());
+  expect(() => checked.getNow?.(ROOT)).toThrow('getNow of @smalti/storage-memory');
+});
