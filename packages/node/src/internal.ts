@@ -1,6 +1,5 @@
 /** Shared with `@smalti/server` and `@smalti/cli`. These exports are not a public API and may change in any release. */
 
-export { syncFolder } from '@smalti/platform-node';
 export { ArchiveMemory } from './archive/archive-record.ts';
 export { Archiver, type ArchiverDeps } from './archive/archiver.ts';
 export { isS3Url, openArchive } from './archive/open-archive.ts';
@@ -8,21 +7,32 @@ export type { AuditOrder } from './audit/audit-entry.ts';
 export { auditMade } from './audit/directory-creation.ts';
 export { giveUp, type Successor, successorOf } from './data-directory/abandoned-marker.ts';
 export { checkDirectory, makeDirectory } from './data-directory/create.ts';
+export { findOwner, storeId } from './data-directory/directory-owner.ts';
 export { DirectoryStores, OtherStore, refuseHeld } from './data-directory/directory-stores.ts';
-export { DIVERGED, DIVERGED_FILE, divergedFiles, divergenceAlarm } from './data-directory/diverged-states.ts';
-export { contentOf, lockDirectory, NODE_LOCK, type Release } from './data-directory/lock.ts';
+export { divergedFiles, divergenceAlarm } from './data-directory/diverged-states.ts';
+export {
+  DIVERGED_FILE,
+  HELD_LOCK_FILE,
+  isCheckpointFile,
+  isLogFile,
+  isNodeFile,
+  NODE_FILES,
+  NODE_FOLDERS,
+  NODE_LOCK,
+  showsNodeDirectory,
+} from './data-directory/layout.ts';
+export { contentOf, lockDirectory, type Release } from './data-directory/lock.ts';
 export { otherMachine, recordedMachine, recordMachine } from './data-directory/machine-record.ts';
 export { RestoreMarker } from './data-directory/restore-marker.ts';
 export {
   beginRestore,
-  CHECKPOINTS,
   finishRestore,
   isUnfinished,
   refuseUnfinished,
   refuseUsed,
 } from './data-directory/restore-target.ts';
 export { CopyFailed } from './data-directory/store-copy.ts';
-export { readStoreRecord, STORE_RECORD } from './data-directory/store-record.ts';
+export { readStoreRecord } from './data-directory/store-record.ts';
 export { adaptMeter } from './embedded/adapt-telemetry.ts';
 export { keysOf, memberSettings } from './embedded/member-options.ts';
 export { type Admitted, Gateway, type GatewayDeps, gatewayOf, type Refusal } from './gateway/gateway.ts';
@@ -65,10 +75,9 @@ export type { Plugins } from './plugins/kinds.ts';
 export { NodePlugins, type PluginStatus } from './plugins/node-plugins.ts';
 export { broadcastEvents } from './runtime/broadcast-events.ts';
 export { KvNode, type NodeEvents } from './runtime/kv-node.ts';
-export { MACHINE_STATE } from './runtime/machine-host.ts';
 export type { NodeParts } from './runtime/node-deps.ts';
 export { type GroupNaming, groupsNamed, groupsOf } from './runtime/open-node.ts';
-export { NO_KEY, PORTLESS_ID, PORTLESS_KEY, storeId } from './runtime/portless.ts';
+export { NO_KEY, PORTLESS_ID, PORTLESS_KEY } from './runtime/portless.ts';
 export { servedCheckpoints } from './runtime/served-checkpoints.ts';
 export { type StartStage, startStage } from './runtime/start-stage.ts';
 export { WatchedLeases } from './runtime/watched-leases.ts';

@@ -1,7 +1,7 @@
 export { nodeClock } from './clock.ts';
 export { inlineCompressor, nodeCompressor } from './compressor.ts';
 export { directoryArchive } from './directory-archive.ts';
-export { findHolder, type LockHolder } from './disk/directory-lock.ts';
+export { findHolder, LOCK_FILE_PREFIX, type LockHolder } from './disk/directory-lock.ts';
 export { type NodeDiskOptions, openDisk } from './disk/node-disk.ts';
 export type { SyncMode } from './disk/node-file.ts';
 export { syncFolder } from './disk/sync-folder.ts';

@@ -9,7 +9,7 @@ import {
 import { encodeText } from '@smalti/core/steps';
 import { nodeHasher } from '@smalti/platform-node';
 import { describe, expect, it } from 'vitest';
-import { type ChunksOptions, findChunksOwner, openChunks } from '../src/index.ts';
+import { type ChunksOptions, chunkFiles, findChunksOwner, openChunks } from '../src/index.ts';
 import { checkpoint, OWNER, SMALL, World } from './world.ts';
 
 function refusal(work: () => unknown): SmaltiError {
@@ -28,6 +28,18 @@ function writeLines({ sim, node }: World, path: string, lines: readonly string[]
 }
 
 describe('a directory', () => {
+  it('has only files that chunkFiles recognizes', () => {
+    const world = new World();
+    const store = world.open();
+    for (const index of [1, 2, 3]) world.keep(store, checkpoint(index));
+    world.collect();
+    const names = world.node.disk.paths();
+    const kinds = (of: readonly string[]) => new Set(of.map((name) => name.split('-')[0]));
+    expect(kinds(names)).toEqual(new Set(['identity', 'index', 'manifest', 'pack']));
+    expect([...names, 'notes.txt', 'pack-1'].filter(chunkFiles.includes)).toEqual(names);
+    expect(kinds(names.filter(chunkFiles.holdsData))).toEqual(new Set(['manifest', 'pack']));
+  });
+
   it('of another owner is refused, naming both owners, and is left unchanged', () => {
     const world = new World();
     world.call((done) => world.open().close(done));

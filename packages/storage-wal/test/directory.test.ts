@@ -1,9 +1,19 @@
 import { type DiskFile, type LogStore, SmaltiError, toPeerId } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
-import { findWalOwner, openWal } from '../src/index.ts';
+import { findWalOwner, openWal, walFiles } from '../src/index.ts';
 import { configuration, entries, GROUP, hard, NODE, OTHER_VOTE, show, VOTE, World } from './world.ts';
 
 describe('a directory', () => {
+  it('has only files that walFiles recognizes', () => {
+    const world = new World();
+    const store = world.open();
+    world.write(world.openLog(store), { entries: entries(1, 2), hardState: hard(1) });
+    world.wait<void>((done) => store.record?.replace(Uint8Array.of(1), done));
+    const names = world.node.disk.paths().toSorted();
+    expect([...names, 'notes.txt', 'wal-1.log'].filter(walFiles.includes)).toEqual(names);
+    expect(names.filter((name) => !walFiles.holdsData(name))).toEqual(['identity', 'node-record']);
+  });
+
   it('of another node is refused, with both names, and is not touched (H35)', () => {
     const world = new World();
     world.wait<void>((done) => world.open().close(done));

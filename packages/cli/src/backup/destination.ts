@@ -3,7 +3,8 @@ import { type FileHandle, lstat, open, readlink, realpath, rename, rm, stat } fr
 import { dirname, resolve } from 'node:path';
 import type { Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { syncFolder, UsageError } from '@smalti/node/internal';
+import { UsageError } from '@smalti/node/internal';
+import { syncFolder } from '@smalti/platform-node';
 import { BackupFile, writeError } from '../backup-file/backup-file.ts';
 
 /** How long to wait for a named pipe to get a reader, and how often to check for a reader. */

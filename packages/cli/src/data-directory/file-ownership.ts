@@ -1,6 +1,6 @@
 import { lchown, readdir, realpath, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { isUnfinished } from '@smalti/node/internal';
+import { isUnfinished, NODE_FOLDERS } from '@smalti/node/internal';
 import type { Output } from '../terminal/output.ts';
 
 /** The permission bits of the group and of other users. */
@@ -41,7 +41,7 @@ export async function forNodeUser<T>(place: Place, output: Output, fill: () => P
     // The user may repeat a failed attempt, and needs its leftovers too. Data that made the command refuse keeps its owner.
     if (isDone || (await isUnfinished(data))) {
       try {
-        await giveAll(data, ['lost+found']);
+        await giveAll(data, [NODE_FOLDERS.lostAndFound]);
         for (const path of [await realpath(data), ...missing]) await give(path);
         output.error(`${data}: given to user ${owner.uid}, who owns ${owner.of}\n`);
       } catch (error) {

@@ -3,23 +3,23 @@ import { lstat, readdir } from 'node:fs/promises';
 import { join, relative, resolve, sep } from 'node:path';
 import type { LogStore } from '@smalti/core';
 import {
-  CHECKPOINTS,
   DirectoryStores,
   divergedFiles,
   divergenceAlarm,
+  isLogFile,
   KEYSPACE_SIGNATURE,
+  NODE_FILES,
+  NODE_FOLDERS,
   NODE_LOCK,
   NodePlugins,
   type Plugins,
   recordedMachine,
   refuseUnfinished,
-  STORE_RECORD,
   type Successor,
   successorOf,
 } from '@smalti/node/internal';
 import { findHolder } from '@smalti/platform-node';
 import { awaitStore } from '../data-directory/await-store.ts';
-import { LOG_FILES } from '../local-cluster/fresh.ts';
 import type { ProgressCallback } from '../terminal/progress.ts';
 import { damage, damageOf, type Finding, note } from './finding.ts';
 import { type CheckpointReport, type ReadCheckpoints, readCheckpoints } from './read-checkpoints.ts';
@@ -73,7 +73,7 @@ export async function examineNode(
     return { ...first, usedBy, findings: [...first.findings, note('STORAGE_LOCKED', text)] };
   }
   if (!first.findings.some(({ weight }) => weight === 'damage')) return { ...first, usedBy };
-  if (existsSync(join(directory, STORE_RECORD))) {
+  if (existsSync(join(directory, NODE_FILES.storeRecord))) {
     // Nothing guarantees that a plugin's files are consistent while the plugin writes them.
     const advice = 'the node was writing, so stop it and run doctor again to be certain';
     return {
@@ -168,6 +168,6 @@ async function spaceOf(directory: string): Promise<Space> {
 }
 
 function kindOf(folder: string, name: string): keyof Space {
-  if (folder.split(sep)[0] === CHECKPOINTS) return 'checkpoints';
-  return folder === '' && LOG_FILES.test(name) ? 'log' : 'other';
+  if (folder.split(sep)[0] === NODE_FOLDERS.checkpoints) return 'checkpoints';
+  return folder === '' && isLogFile(name) ? 'log' : 'other';
 }

@@ -3,8 +3,9 @@ import { access, readdir, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { BackupReader, verifyBackup } from '@smalti/backup';
 import { SmaltiError } from '@smalti/core';
-import { byName, type Plugins, UsageError } from '@smalti/node/internal';
+import { byName, type Plugins, showsNodeDirectory, UsageError } from '@smalti/node/internal';
 import { nodeHasher } from '@smalti/platform-node';
+import { chunkFiles } from '@smalti/storage-chunks';
 import { BackupFile } from '../backup-file/backup-file.ts';
 import { type BackupSummary, summaryOf } from '../backup-file/summary.ts';
 import { FileName, isWritten } from '../local-cluster/layout.ts';
@@ -25,10 +26,6 @@ export interface Report {
   readonly findings: readonly Finding[];
 }
 
-/** The names of the files in a node's directory. */
-const OF_NODE = /^(?:identity|hard-state|wal-\d{10}\.log|restore-unfinished|given-up|store\.json)$/;
-const OF_CHECKPOINTS = /^(?:manifest-\d{16}|pack-\d{10})$/;
-
 /**
  * Examines the data directory of one or several nodes, or backups, without changing anything.
  * @throws UsageError, describing what was found instead, if the path holds no Smalti data; SmaltiError `STORAGE_ACCESS` if it cannot be
@@ -38,11 +35,11 @@ export async function examine(path: string, section: Section, plugins?: Plugins)
   const found = await readable(path, () => stat(path));
   if (!found.isDirectory()) return await examineFile(path, section);
   const names = await readable(path, () => readdir(path, { withFileTypes: true }));
-  if (names.some((each) => OF_CHECKPOINTS.test(each.name))) {
+  if (names.some((each) => chunkFiles.holdsData(each.name))) {
     const rule = `contains only the checkpoints of a node; give the parent directory, ${dirname(path)}`;
     throw new UsageError('PATH', path, rule);
   }
-  if (names.some((each) => OF_NODE.test(each.name)))
+  if (names.some((each) => showsNodeDirectory(each.name)))
     return reportOf(path, { nodes: [await examineNodeFolder(path, section, plugins)] });
   const folders = await foldersOfNodes(path, names);
   if (folders.length > 0 || names.some((each) => each.name === FileName.marker))
@@ -66,7 +63,7 @@ async function foldersOfNodes(path: string, names: readonly Dirent[]): Promise<r
     if (!each.isDirectory()) continue;
     const folder = join(path, each.name);
     const within = await readdir(folder).catch(() => []);
-    if (within.some((name) => OF_NODE.test(name))) folders.push(folder);
+    if (within.some(showsNodeDirectory)) folders.push(folder);
   }
   return folders;
 }
@@ -102,7 +99,7 @@ async function examineFile(path: string, section: Section): Promise<Report> {
     if (!(error instanceof SmaltiError)) throw error;
     if (error.code !== 'STORAGE_FOREIGN') return reportOf(path, { findings: [damageOf(error)] });
     const isOfNode = (await readdir(dirname(path))).some(
-      (name) => OF_NODE.test(name) || OF_CHECKPOINTS.test(name),
+      (name) => showsNodeDirectory(name) || chunkFiles.holdsData(name),
     );
     const rule = isOfNode
       ? `is a file inside a data directory; give the directory, ${dirname(path)}`

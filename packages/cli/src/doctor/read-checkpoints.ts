@@ -12,7 +12,7 @@ import {
   type SnapshotStore,
   type StoreIdentity,
 } from '@smalti/core';
-import { CHECKPOINTS, type DirectoryStores, readStoreRecord } from '@smalti/node/internal';
+import { type DirectoryStores, NODE_FOLDERS, readStoreRecord } from '@smalti/node/internal';
 import { nodePlatform, openDisk } from '@smalti/platform-node';
 import { type ChunksOwner, findChunksOwner } from '@smalti/storage-chunks';
 import { awaitStore } from '../data-directory/await-store.ts';
@@ -52,7 +52,7 @@ export async function readCheckpoints(
   stores: DirectoryStores,
   findings: Finding[],
 ): Promise<ReadCheckpoints | null> {
-  const folder = join(directory, CHECKPOINTS);
+  const folder = join(directory, NODE_FOLDERS.checkpoints);
   const platform = nodePlatform({ logger: findingsLogger(folder, meaningOfCheckpoints, findings) });
   try {
     const disk = await openDisk(folder, { readOnly: 'shared' });

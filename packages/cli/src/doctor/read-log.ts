@@ -15,10 +15,9 @@ import {
   SmaltiError,
   type StoreIdentity,
 } from '@smalti/core';
-import { type DirectoryStores, readStoreRecord } from '@smalti/node/internal';
-import { nodeHasher, nodePlatform, openDisk } from '@smalti/platform-node';
+import { type DirectoryStores, findOwner } from '@smalti/node/internal';
+import { nodeHasher, nodePlatform } from '@smalti/platform-node';
 import { findRemains, type Remains, wentBack } from '@smalti/raft';
-import { findWalOwner } from '@smalti/storage-wal';
 import { awaitStore } from '../data-directory/await-store.ts';
 import { damage, damageOf, type Finding, note } from './finding.ts';
 import { findingsLogger, meaningOfLog } from './findings-logger.ts';
@@ -49,11 +48,8 @@ export interface GroupReport {
 
 /** Returns the owner of the directory, or null if it cannot be determined. Errors are added to `findings`. */
 export async function readOwner(directory: string, findings: Finding[]): Promise<StoreIdentity | null> {
-  const platform = nodePlatform();
   try {
-    const recorded = await readStoreRecord(directory);
-    if (recorded !== null) return { node: recorded.node, incarnation: recorded.incarnation };
-    return await findWalOwner({ ...platform, disk: await openDisk(directory, { readOnly: 'shared' }) });
+    return await findOwner(directory);
   } catch (error) {
     findings.push(damageOf(error));
     return null;

@@ -1,11 +1,14 @@
 import { lstat, readdir, rm, rmdir, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import {
-  CHECKPOINTS,
-  DIVERGED,
   DIVERGED_FILE,
+  HELD_LOCK_FILE,
+  isCheckpointFile,
+  isLogFile,
+  isNodeFile,
   lockDirectory,
-  MACHINE_STATE,
+  NODE_FILES,
+  NODE_FOLDERS,
   NODE_LOCK,
   type Release,
 } from '@smalti/node/internal';
@@ -13,23 +16,18 @@ import { retryFileCall } from '@smalti/platform-node';
 import { FileName, logName, nodeId } from './layout.ts';
 import type { Marker } from './marker.ts';
 
-/** The names of the log store's files. */
-export const LOG_FILES =
-  /^(?:wal-\d{10}\.log|identity|identity\.new|hard-state|node-record|node-record\.new|machine(?:\.new)?|store\.json(?:\.new)?|log\.db.*|lock|\.smalti-lock.*)$/;
-/** The log store's files, and those that a node keeps beside them. A log store refuses to start over among leftovers. */
-const NODE_FILES = new RegExp(
-  `${LOG_FILES.source}|^(?:audit\\.jsonl|archive\\.json|restored|node-id|last-open)(?:\\.new)?$`,
-);
-/** The names of the checkpoint store's files. */
-const CHECKPOINT_FILES =
-  /^(?:(?:pack|index)-\d{10}|manifest-\d{16}|manifest\.new|identity|identity\.new|store\.json(?:\.new)?|checkpoints\.db.*|lock|\.smalti-lock.*)$/;
-/** The folders in a node's directory, with the names of their files. */
-const FOLDERS = new Map([
-  [CHECKPOINTS, CHECKPOINT_FILES],
-  [DIVERGED, DIVERGED_FILE],
+/** The folders in a node's directory, each with the test for its own files. */
+const FOLDERS = new Map<string, (name: string) => boolean>([
+  [NODE_FOLDERS.checkpoints, isCheckpointFile],
+  [NODE_FOLDERS.diverged, (name) => DIVERGED_FILE.test(name)],
 ]);
-/** The lock keeps this file open, and Windows cannot delete an open file, so the file is removed after the lock is released. */
-const HELD_LOCK_FILE = `.smalti-${NODE_LOCK}`;
+
+/** A log store refuses to start over among leftovers, so the node's own files go too, except two markers that `start` never writes. */
+function isRemovable(name: string): boolean {
+  return (
+    isLogFile(name) || (isNodeFile(name) && !isNodeFile(name, [NODE_FILES.removed, NODE_FILES.abandoned]))
+  );
+}
 
 /**
  * Removes only the files that `start` and its nodes created, by name. Other files stay, and links are not followed. The marker file, which
@@ -44,6 +42,7 @@ export async function removeMade(directory: string, { nodes }: Marker): Promise<
   for (const id of ids) {
     const folder = join(directory, id);
     if (await isFolder(folder)) {
+      // Windows cannot delete an open file, so this one is removed after the lock is released.
       await removeFile(join(folder, HELD_LOCK_FILE));
       await removeIfEmpty(folder);
     }
@@ -75,13 +74,13 @@ async function removeNodeData(directory: string, ids: readonly string[]): Promis
   const kept: string[] = [];
   for (const id of ids) {
     // Only the state machine knows the names of its files.
-    const state = join(directory, id, MACHINE_STATE);
+    const state = join(directory, id, NODE_FOLDERS.machineState);
     if ((await isFolder(join(directory, id))) && (await isFolder(state)))
       await rm(state, { recursive: true });
-    for (const [folder, files] of FOLDERS)
-      for (const name of await removeStore(join(directory, id, folder), files))
+    for (const [folder, isOwn] of FOLDERS)
+      for (const name of await removeStore(join(directory, id, folder), isOwn))
         kept.push(join(id, folder, name));
-    for (const name of await removeStore(join(directory, id), NODE_FILES, HELD_LOCK_FILE)) {
+    for (const name of await removeStore(join(directory, id), isRemovable, HELD_LOCK_FILE)) {
       // The files left in those folders have already been added to the list.
       if (!FOLDERS.has(name)) kept.push(join(id, name));
     }
@@ -98,14 +97,18 @@ async function isFolder(path: string): Promise<boolean> {
 }
 
 /** Removes the files of a store, except `held`, and returns the names of the files that do not belong to the store. */
-async function removeStore(directory: string, files: RegExp, held?: string): Promise<string[]> {
+async function removeStore(
+  directory: string,
+  isOwn: (name: string) => boolean,
+  held?: string,
+): Promise<string[]> {
   const found = await lstat(directory).catch(() => null);
   if (found === null) return [];
   if (!found.isDirectory()) return ['.'];
   const kept: string[] = [];
   for (const name of await readdir(directory)) {
     if (name === held) continue;
-    if (files.test(name) && (await removeFile(join(directory, name)))) continue;
+    if (isOwn(name) && (await removeFile(join(directory, name)))) continue;
     kept.push(name);
   }
   await removeIfEmpty(directory);

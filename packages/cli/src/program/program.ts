@@ -49,7 +49,7 @@ export async function runProgram(args: readonly string[], actions: Actions, outp
   let code: number = ExitCode.done;
   const program = build(args, output, {
     node: async (flags) => {
-      const settings = nodeSettings(await withConfigModule(flags));
+      const settings = await nodeSettings(await withConfigModule(flags));
       code = await actions.node(settings, readKeyFile(settings.keyFile));
     },
     start: async (flags) => {

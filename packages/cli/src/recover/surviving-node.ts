@@ -10,11 +10,11 @@ import {
   toPeerId,
 } from '@smalti/core';
 import {
-  CHECKPOINTS,
   DirectoryStores,
   declaredMachine,
   type GroupNaming,
   groupsNamed,
+  NODE_FOLDERS,
   NodePlugins,
   refuseHeld,
 } from '@smalti/node/internal';
@@ -73,7 +73,7 @@ export class SurvivingNode implements GroupStores {
         throw new SmaltiError('STORAGE_RANGE', `${data}: contains no log; give the data directory of a node`);
       }
       const log = await awaitStore<GroupLog>((done) => store.openGroup(group, done));
-      const checkpoints = (await isThere(join(data, CHECKPOINTS)))
+      const checkpoints = (await isThere(join(data, NODE_FOLDERS.checkpoints)))
         ? await stores.openCheckpoints(platform, { ...store.identity, group })
         : null;
       return new SurvivingNode(store, log, checkpoints, stores);

@@ -30,7 +30,7 @@ import {
 } from '@smalti/core';
 import { called, machineOf, OLD_CLUSTER, TestCheckpoints } from '@smalti/fixtures/checkpoints';
 import { KvMachine } from '@smalti/keyspace';
-import { beginRestore, CHECKPOINTS, groupsOf, KvNode, type NodeSettings } from '@smalti/node/internal';
+import { beginRestore, groupsOf, KvNode, NODE_FOLDERS, type NodeSettings } from '@smalti/node/internal';
 import { nodePlatform, openDisk } from '@smalti/platform-node';
 import { openChunks } from '@smalti/storage-chunks';
 import { openWal } from '@smalti/storage-wal';
@@ -80,7 +80,7 @@ async function look() {
   const [group] = groupsOf(toNetworkId(settings.network), KEYS.keys, platform.hasher);
   const wal = await openWal({ ...platform, disk: await openDisk(settings.data), node: toPeerId('n7') });
   const log = await called<GroupLog>((done) => wal.openGroup(group ?? toGroupId(''), done));
-  const disk = await openDisk(join(settings.data, CHECKPOINTS));
+  const disk = await openDisk(join(settings.data, NODE_FOLDERS.checkpoints));
   const owner = { node: toPeerId('n7'), incarnation: wal.identity.incarnation, group: log.group };
   const store = await openChunks({ ...platform, disk, owner });
   const [manifest] = store.manifests();
@@ -291,8 +291,8 @@ describe('an unfinished restore', () => {
   it('is refused by a node, and can be started over', async () => {
     mkdirSync(join(settings.data, 'restore-unfinished'), { recursive: true });
     writeFileSync(join(settings.data, 'restore-unfinished', 'identity'), 'half of one');
-    mkdirSync(join(settings.data, CHECKPOINTS));
-    writeFileSync(join(settings.data, CHECKPOINTS, 'pack-1'), 'half of one');
+    mkdirSync(join(settings.data, NODE_FOLDERS.checkpoints));
+    writeFileSync(join(settings.data, NODE_FOLDERS.checkpoints, 'pack-1'), 'half of one');
     const before = readdirSync(settings.data, { recursive: true });
     await expect(start()).rejects.toMatchObject({
       code: 'STORAGE_CORRUPT',

@@ -1,8 +1,8 @@
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { LogPoint } from '@smalti/backup';
+import { NODE_FILES } from '../data-directory/layout.ts';
 
-const FILE = 'archive.json';
 const MAX_ELECTIONS = 32;
 
 interface Remembered {
@@ -31,7 +31,11 @@ export class ArchiveMemory {
 
   static async open(data: string): Promise<ArchiveMemory> {
     const memory = new ArchiveMemory(data);
-    if (data !== '') memory.#remembered = await readFile(join(data, FILE), 'utf8').then(parse, () => null);
+    if (data !== '')
+      memory.#remembered = await readFile(join(data, NODE_FILES.archiveRecord), 'utf8').then(
+        parse,
+        () => null,
+      );
     return memory;
   }
 
@@ -73,7 +77,7 @@ export class ArchiveMemory {
   #save(remembered: Remembered): void {
     this.#remembered = remembered;
     if (this.#data === '' || this.#isClosed) return;
-    const file = join(this.#data, FILE);
+    const file = join(this.#data, NODE_FILES.archiveRecord);
     this.#work = this.#work
       .then(() => writeFile(`${file}.new`, `${JSON.stringify(remembered)}\n`, { mode: 0o600 }))
       .then(() => rename(`${file}.new`, file))

@@ -2,10 +2,8 @@ import { open, readFile, rename, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock, Logger } from '@smalti/core';
 import { retryFileCall, syncFolder } from '@smalti/platform-node';
+import { NODE_FILES } from '../data-directory/layout.ts';
 import { type AuditEntry, type AuditOrder, bounded, entryOf } from './audit-entry.ts';
-
-/** The audit file in a node's directory. It has one JSON entry per line, oldest first. */
-export const AUDIT_FILE = 'audit.jsonl';
 
 /** The maximum number of entries. Beyond it, the oldest are dropped. */
 const MAX_AUDIT_ENTRIES = 500;
@@ -38,7 +36,7 @@ export class AuditLog {
 
   private constructor(directory: string, node: string, deps: AuditDeps, entries: readonly AuditEntry[]) {
     this.#directory = directory;
-    this.#file = join(directory, AUDIT_FILE);
+    this.#file = join(directory, NODE_FILES.audit);
     this.#node = node;
     this.#deps = deps;
     this.#entries = entries;
@@ -130,7 +128,7 @@ export class AuditLog {
 
 /** Returns the readable entries of the audit file in a node's directory, without modifying anything. */
 export async function readAudit(directory: string): Promise<readonly AuditEntry[]> {
-  const file = join(directory, AUDIT_FILE);
+  const file = join(directory, NODE_FILES.audit);
   try {
     const found = await stat(file);
     if (!found.isFile() || found.size > LARGEST_FILE) return [];

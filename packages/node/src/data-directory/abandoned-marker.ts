@@ -2,9 +2,7 @@ import { lstat, open, readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { SmaltiError } from '@smalti/core';
 import { syncFolder } from '@smalti/platform-node';
-
-/** No node starts in a directory that contains this file. */
-export const GIVEN_UP = 'given-up';
+import { NODE_FILES } from './layout.ts';
 
 /** The cluster that was recovered from an abandoned data directory, and replaces the old cluster. */
 export interface Successor {
@@ -22,7 +20,7 @@ const UNKNOWN: Successor = { cluster: 'unknown', data: 'unknown' };
  */
 export async function giveUp(directory: string, { cluster, data }: Successor): Promise<void> {
   try {
-    const file = await open(join(directory, GIVEN_UP), 'w', 0o644);
+    const file = await open(join(directory, NODE_FILES.abandoned), 'w', 0o644);
     try {
       await file.writeFile(`${JSON.stringify({ cluster, data: resolve(data) })}\n`);
       await file.sync();
@@ -32,7 +30,7 @@ export async function giveUp(directory: string, { cluster, data }: Successor): P
     await syncFolder(directory);
   } catch (error) {
     const text =
-      `${join(directory, GIVEN_UP)}: cannot be written (${(error as NodeJS.ErrnoException).code}), and this ` +
+      `${join(directory, NODE_FILES.abandoned)}: cannot be written (${(error as NodeJS.ErrnoException).code}), and this ` +
       'file is needed to keep nodes from starting there: free some space, or copy the directory to another disk, and ' +
       'run the same command again';
     throw new SmaltiError('STORAGE_ACCESS', text, { cause: error });
@@ -43,10 +41,10 @@ export async function giveUp(directory: string, { cluster, data }: Successor): P
 export async function successorOf(directory: string): Promise<Successor | null> {
   let text: string;
   try {
-    text = await readFile(join(directory, GIVEN_UP), 'utf8');
+    text = await readFile(join(directory, NODE_FILES.abandoned), 'utf8');
   } catch {
     // A node must not start here even if another user, such as root, has written the file.
-    return (await lstat(join(directory, GIVEN_UP)).catch(() => null)) === null ? null : UNKNOWN;
+    return (await lstat(join(directory, NODE_FILES.abandoned)).catch(() => null)) === null ? null : UNKNOWN;
   }
   try {
     const { cluster, data } = JSON.parse(text);
@@ -69,7 +67,7 @@ export async function refuseGivenUp(directory: string, setting = '--data'): Prom
   const text =
     `its cluster was abandoned: smalti recover created cluster ${cluster} from it, in ${data}. Start the ` +
     `node with ${setting} ${data}. To return to the old cluster instead, stop all nodes of the new one and ` +
-    `remove ${join(resolve(directory), GIVEN_UP)}`;
+    `remove ${join(resolve(directory), NODE_FILES.abandoned)}`;
   throw new SmaltiError('STORAGE_FOREIGN', `${setting} ${resolve(directory)}: ${text}`, {
     details: { directory, cluster, data },
   });

@@ -1,22 +1,58 @@
-import { readFileSync } from 'node:fs';
+/** Finds the node that a data directory belongs to. */
+import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-
-/** The files in which the built-in log store and the node of a store plugin record the owner of a data directory. */
-const OWNER_RECORDS = [
-  ['identity', /^smalti wal \d+\nnode ([\w.-]+)$/m],
-  ['store.json', /"node":\s*"([\w.-]+)"/],
-] as const;
+import { SmaltiError, type StoreIdentity } from '@smalti/core';
+import { nodePlatform, openDisk, syncFolder } from '@smalti/platform-node';
+import { findWalOwner } from '@smalti/storage-wal';
+import { NODE_FILES } from './layout.ts';
+import { readStoreRecord } from './store-record.ts';
 
 /**
- * Returns the id of the node whose log is in a data directory; undefined if there is none, or it cannot be read. This only provides the
- * default id: the log store verifies the record when it opens the directory, and reports any damage.
+ * Returns the owner of the log in a directory, or null if it has none. It takes no lock and changes nothing.
+ * @throws SmaltiError `STORAGE_*`.
  */
-export function directoryOwner(data: string): string | undefined {
-  for (const [name, pattern] of OWNER_RECORDS) {
-    try {
-      const [, id] = pattern.exec(readFileSync(join(data, name), 'utf8')) ?? [];
-      if (id !== undefined) return id;
-    } catch {}
+export async function findOwner(data: string): Promise<StoreIdentity | null> {
+  const recorded = await readStoreRecord(data);
+  if (recorded !== null) return { node: recorded.node, incarnation: recorded.incarnation };
+  return await findWalOwner({ ...nodePlatform(), disk: await openDisk(data, { readOnly: 'shared' }) });
+}
+
+/** The id that a node without an `id` setting keeps from its directory. */
+export interface DefaultId {
+  readonly id?: string | undefined;
+  /** Why the id is unreadable. The log store reports the same when it opens, so throw this only if there is no other id to start with. */
+  readonly damage?: SmaltiError;
+}
+
+/** Never rejects: the start itself reports a directory that is not accessible. */
+export async function defaultIdIn(data: string): Promise<DefaultId> {
+  try {
+    return { id: (await findOwner(data))?.node };
+  } catch (error) {
+    const isDamage =
+      error instanceof SmaltiError && ['STORAGE_CORRUPT', 'STORAGE_VERSION'].includes(error.code);
+    return isDamage ? { damage: error } : {};
   }
-  return undefined;
+}
+
+/** Returns the id under which the directory was restored, or opened without a peer port; undefined if it never was. */
+export async function storedId(data: string): Promise<string | undefined> {
+  const text = await readFile(join(data, NODE_FILES.nodeId), 'utf8').catch(() => '');
+  return text.trim() || undefined;
+}
+
+/** Stores the id durably. The caller must hold the directory's lock. @throws SmaltiError `STORAGE_ACCESS`, `STORAGE_FULL`. */
+export async function storeId(data: string, id: string): Promise<void> {
+  if ((await storedId(data)) === id) return;
+  const file = join(data, NODE_FILES.nodeId);
+  try {
+    await writeFile(`${file}.new`, `${id}\n`, { mode: 0o600, flush: true });
+    await rename(`${file}.new`, file);
+    await syncFolder(data);
+  } catch (cause) {
+    const { code, message } = cause as NodeJS.ErrnoException;
+    const isFull = code === 'ENOSPC' || code === 'EDQUOT';
+    const text = `cannot write ${file}: ${message}; ${isFull ? 'free some space' : 'check its permissions'}`;
+    throw new SmaltiError(isFull ? 'STORAGE_FULL' : 'STORAGE_ACCESS', text, { cause, retryable: isFull });
+  }
 }

@@ -1,10 +1,11 @@
 import { readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Disk, type DiskError, type LogStore, SmaltiError, type SnapshotStore } from '@smalti/core';
-import { findHolder, openDisk } from '@smalti/platform-node';
+import { IDENTITY_FILE } from '@smalti/core/steps';
+import { findHolder, LOCK_FILE_PREFIX, openDisk } from '@smalti/platform-node';
 import type { Platform } from '@smalti/raft';
-import { openChunks } from '@smalti/storage-chunks';
-import { openWal, type WalOptions } from '@smalti/storage-wal';
+import { chunkFiles, openChunks } from '@smalti/storage-chunks';
+import { openWal, type WalOptions, walFiles } from '@smalti/storage-wal';
 import type {
   CheckpointStoreContext,
   LogStoreContext,
@@ -12,14 +13,10 @@ import type {
   StoreContext,
 } from '../plugins/kinds.ts';
 import type { NodePlugins } from '../plugins/node-plugins.ts';
-import { MACHINE_STATE } from '../runtime/machine-host.ts';
 import { makeDirectory } from './create.ts';
-import { DIVERGED } from './diverged-states.ts';
-import { NODE_LOCK } from './lock.ts';
-import { ASIDE } from './removed-marker.ts';
-import { CHECKPOINTS } from './restore-target.ts';
+import { isNodeFile, NODE_FILES, NODE_FOLDERS, NODE_LOCK, PLUGIN_FILES } from './layout.ts';
 import { CopyFailed, StoreCopy } from './store-copy.ts';
-import { readStoreRecord, STORE_RECORD, type StoreRecord, writeStoreRecord } from './store-record.ts';
+import { readStoreRecord, type StoreRecord, writeStoreRecord } from './store-record.ts';
 
 /**
  * For each kind of store: the built-in store, the start of its `identity` file, the name of `StoreContext.file`, and the names in
@@ -28,23 +25,22 @@ import { readStoreRecord, STORE_RECORD, type StoreRecord, writeStoreRecord } fro
 const STORES = {
   logStore: {
     builtIn: '@smalti/storage-wal',
-    identity: 'smalti wal ',
-    file: 'log.db',
-    omitted: new Set([NODE_LOCK, 'lost+found', CHECKPOINTS, MACHINE_STATE, DIVERGED, ASIDE]),
+    identity: walFiles.identityPrefix,
+    file: PLUGIN_FILES.logStore,
+    omitted: new Set<string>([
+      NODE_LOCK,
+      ...Object.values(NODE_FOLDERS).filter((name) => name !== NODE_FOLDERS.unfinishedRestore),
+    ]),
   },
   checkpointStore: {
     builtIn: '@smalti/storage-chunks',
-    identity: 'smalti chunks ',
-    file: 'checkpoints.db',
-    omitted: new Set([NODE_LOCK, 'lost+found']),
+    identity: chunkFiles.identityPrefix,
+    file: PLUGIN_FILES.checkpointStore,
+    omitted: new Set<string>([NODE_LOCK, NODE_FOLDERS.lostAndFound]),
   },
 } as const;
 type StoreKind = keyof typeof STORES;
 type Store = LogStore | SnapshotStore;
-
-/** The files that a node keeps beside those of its stores. */
-const NODE_FILES =
-  /^(?:store\.json|machine|audit\.jsonl|archive\.json|restored|removed|given-up|node-id|last-open|\.smalti-.*)(?:\.new)?$/;
 
 /** A grace period so long that no chunks are garbage-collected while a tool reads the checkpoints. */
 const NEVER_MS = 86_400_000;
@@ -122,14 +118,15 @@ export class DirectoryStores {
       accept(store.groups);
       if (this.#access !== undefined || recorded?.incarnation === store.identity.incarnation) return;
       // These checkpoints belong to a log that was lost with the previous process.
-      if (recorded !== null) await rm(join(this.#data, CHECKPOINTS), { recursive: true, force: true });
+      if (recorded !== null)
+        await rm(join(this.#data, NODE_FOLDERS.checkpoints), { recursive: true, force: true });
       await record('logStore', directory, store, store.identity);
     });
   }
 
   /** @throws SmaltiError `STORAGE_*`, `PLUGIN_MISMATCH`. */
   async openCheckpoints(platform: Platform, owner: CheckpointStoreContext['owner']): Promise<SnapshotStore> {
-    const directory = join(this.#data, CHECKPOINTS);
+    const directory = join(this.#data, NODE_FOLDERS.checkpoints);
     const given = this.#plugins.given.checkpointStore ?? openChunks;
     const isBuiltIn = given === openChunks;
     if (this.#access === undefined) await makeDirectory(directory);
@@ -204,7 +201,7 @@ export class DirectoryStores {
   ): Promise<Opened> {
     const directory = context.copyOf ?? context.directory;
     const { builtIn, identity } = STORES[kind];
-    const identityFile = await readFile(join(directory, 'identity'), 'utf8').catch(() => '');
+    const identityFile = await readFile(join(directory, IDENTITY_FILE), 'utf8').catch(() => '');
     const writtenBy = recorded?.name ?? (identityFile.startsWith(identity) ? builtIn : null);
     const hadFiles = (await filesOf(kind, directory)).length > 0;
     const store = await this.#plugins.open(kind, factory, context).catch((error: unknown) => {
@@ -295,8 +292,10 @@ async function record(
 async function isKeptElsewhere(kind: StoreKind, directory: string): Promise<boolean> {
   const names = await readdir(directory).catch((): string[] => []);
   return (
-    names.includes(STORE_RECORD) &&
-    names.every((name) => STORES[kind].omitted.has(name) || NODE_FILES.test(name))
+    names.includes(NODE_FILES.storeRecord) &&
+    names.every(
+      (name) => STORES[kind].omitted.has(name) || isNodeFile(name) || name.startsWith(LOCK_FILE_PREFIX),
+    )
   );
 }
 

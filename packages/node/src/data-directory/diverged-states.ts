@@ -5,11 +5,7 @@ import { type Manifest, type PartName, SmaltiError, type SnapshotStore, type Tim
 import { syncFolder } from '@smalti/platform-node';
 import type { DivergedStateSaver, Platform } from '@smalti/raft';
 import { makeDirectory } from './create.ts';
-
-/** The folder of a data directory that holds the states which diverged from the majority's. */
-export const DIVERGED = 'diverged';
-/** Matches the files in that folder. A name consists of the checkpoint's log index and its root hash. */
-export const DIVERGED_FILE = /^(\d+)-([0-9a-f]{64})\.(backup|partial)$/;
+import { DIVERGED_FILE, NODE_FOLDERS } from './layout.ts';
 
 /** The number of backups that are kept: the newest, and otherwise the oldest, which are closest to the cause. */
 const MAX_BACKUPS = 3;
@@ -87,7 +83,7 @@ export class DivergedStates implements DivergedStateSaver {
   }
 
   async #save(manifest: Manifest, signal: AbortSignal): Promise<void> {
-    const folder = join(this.#data, DIVERGED);
+    const folder = join(this.#data, NODE_FOLDERS.diverged);
     const stem = `${manifest.anchor.index}-${manifest.root}`;
     const [name, partial] = [`${stem}.backup`, join(folder, `${stem}.partial`)];
     await makeDirectory(folder, 'the folder');
@@ -107,7 +103,7 @@ export class DivergedStates implements DivergedStateSaver {
 
   /** Writes a backup durably, or leaves the file empty. Returns false if the checkpoint is corrupt, so that no retry can succeed. */
   async #write(path: string, manifest: Manifest, signal: AbortSignal): Promise<boolean> {
-    const folder = join(this.#data, DIVERGED);
+    const folder = join(this.#data, NODE_FOLDERS.diverged);
     const file = await open(path, 'w', 0o600);
     try {
       await syncFolder(folder);
@@ -172,7 +168,7 @@ export class DivergedStates implements DivergedStateSaver {
  * for lack of file descriptors, returns `lastKnown`.
  */
 export async function divergedFiles(data: string, lastKnown: readonly string[] = []): Promise<string[]> {
-  const names = await readdir(join(data, DIVERGED)).catch(({ code }: NodeJS.ErrnoException) =>
+  const names = await readdir(join(data, NODE_FOLDERS.diverged)).catch(({ code }: NodeJS.ErrnoException) =>
     code === 'ENOENT' || code === 'ENOTDIR' ? [] : lastKnown,
   );
   return names
@@ -183,7 +179,7 @@ export async function divergedFiles(data: string, lastKnown: readonly string[] =
 /** Returns the text of the alarm for the names that {@link divergedFiles} returned, or null if there are none. */
 export function divergenceAlarm(data: string, names: readonly string[]): string | null {
   if (names.length === 0) return null;
-  const folder = resolve(data, DIVERGED);
+  const folder = resolve(data, NODE_FOLDERS.diverged);
   const entries = names.map((name) => Number.parseInt(name, 10)).join(', ');
   const saved = names.filter((name) => !isPartial(name)).map((name) => join(folder, name));
   const copy =

@@ -4,8 +4,8 @@ import type { Clock, Timer } from '@smalti/core';
 import type { KvMachine } from '@smalti/keyspace';
 import { syncFolder } from '@smalti/platform-node';
 import type { GroupStatus } from '@smalti/raft';
+import { NODE_FILES } from './layout.ts';
 
-const FILE = 'last-open';
 const PRIVATE_LINE = 'private\n';
 
 /** What the record of the last start shows. */
@@ -47,7 +47,7 @@ export class LastOpen {
     leases: Pick<KvMachine, 'longestLeaseMs'> | null,
   ) {
     this.#data = data;
-    this.#file = join(data, FILE);
+    this.#file = join(data, NODE_FILES.lastStart);
     this.#clock = clock;
     this.#leases = leases;
   }

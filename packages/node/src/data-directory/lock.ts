@@ -2,9 +2,6 @@ import { lstat } from 'node:fs/promises';
 import { type DiskLock, SmaltiError } from '@smalti/core';
 import { openDisk } from '@smalti/platform-node';
 
-/** The name of the lock on a node's directory, and of the file that identifies its holder. The log store takes this lock too. */
-export const NODE_LOCK = 'lock';
-
 /** Releases the lock on a directory. */
 export type Release = () => Promise<void>;
 

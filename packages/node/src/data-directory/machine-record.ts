@@ -4,16 +4,11 @@ import { join } from 'node:path';
 import { SmaltiError } from '@smalti/core';
 import { retryFileCall, syncFolder } from '@smalti/platform-node';
 import { KEYSPACE_SIGNATURE } from '../machine/node-machine.ts';
-
-/**
- * The file that holds the signature of a custom state machine, because the log does not record which state machine wrote it. A node that
- * runs the keyspace has no such file.
- */
-const MACHINE_RECORD = 'machine';
+import { NODE_FILES } from './layout.ts';
 
 /** Returns the signature of the state machine that wrote a data directory. @throws SmaltiError `STORAGE_ACCESS`. */
 export function recordedMachine(data: string): string {
-  const path = join(data, MACHINE_RECORD);
+  const path = join(data, NODE_FILES.machineRecord);
   try {
     return readFileSync(path, 'utf8').replace(/\r?\n$/, '');
   } catch (cause) {
@@ -29,7 +24,7 @@ export function recordedMachine(data: string): string {
  */
 export async function recordMachine(data: string, signature: string): Promise<void> {
   if (recordedMachine(data) === signature) return;
-  const path = join(data, MACHINE_RECORD);
+  const path = join(data, NODE_FILES.machineRecord);
   try {
     if (signature === KEYSPACE_SIGNATURE) await rm(path);
     else await replaceFile(path, `${signature}\n`);

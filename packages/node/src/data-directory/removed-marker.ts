@@ -6,19 +6,22 @@ import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { IDENTITY_FILE, UNFINISHED_IDENTITY_FILE } from '@smalti/core/steps';
 import { syncFolder } from '@smalti/platform-node';
-import { ID_FILE } from '../runtime/portless.ts';
-import { DIVERGED } from './diverged-states.ts';
-import { contentOf, lockDirectory, NODE_LOCK } from './lock.ts';
+import { NODE_FILES, NODE_FOLDERS, NODE_LOCK } from './layout.ts';
+import { contentOf, lockDirectory } from './lock.ts';
 
-/** The file that marks the directory of a removed member. It holds the cluster id. */
-const MARKER = 'removed';
-/** The folder that holds the contents from before the last removal, including the marker file. */
-export const ASIDE = 'before-removal';
-const STAYS: ReadonlySet<string> = new Set([MARKER, ASIDE, DIVERGED, ID_FILE, NODE_LOCK, 'lost+found']);
+/** The names that are not moved aside. */
+const STAYS: ReadonlySet<string> = new Set([
+  NODE_FILES.removed,
+  NODE_FOLDERS.beforeRemoval,
+  NODE_FOLDERS.diverged,
+  NODE_FILES.nodeId,
+  NODE_LOCK,
+  NODE_FOLDERS.lostAndFound,
+]);
 
 /** Marks the directory of a removed member. If that fails, the next start learns of the removal from the group again. */
 export async function markRemoved(data: string, cluster: string): Promise<void> {
-  await writeFile(join(data, MARKER), cluster, { mode: 0o600, flush: true }).catch(() => {});
+  await writeFile(join(data, NODE_FILES.removed), cluster, { mode: 0o600, flush: true }).catch(() => {});
 }
 
 /**
@@ -28,7 +31,7 @@ export async function markRemoved(data: string, cluster: string): Promise<void> 
  * @throws SmaltiError `STORAGE_LOCKED` if the removed node is still running.
  */
 export async function renewIfRemoved(data: string): Promise<string | null> {
-  const aside = join(data, ASIDE);
+  const aside = join(data, NODE_FOLDERS.beforeRemoval);
   if ((await clusterIn(data)) === null) return clusterIn(aside);
   const release = await lockDirectory(data, NODE_LOCK, 'a node');
   try {
@@ -43,7 +46,7 @@ export async function renewIfRemoved(data: string): Promise<string | null> {
     }
     await syncFolder(data);
     // The marker file moves last, so that an interrupted start repeats all the steps above.
-    await rename(join(data, MARKER), join(aside, MARKER));
+    await rename(join(data, NODE_FILES.removed), join(aside, NODE_FILES.removed));
     await syncFolder(data);
   } finally {
     await release();
@@ -52,6 +55,6 @@ export async function renewIfRemoved(data: string): Promise<string | null> {
 }
 
 async function clusterIn(directory: string): Promise<string | null> {
-  const text = await readFile(join(directory, MARKER), 'utf8').catch(() => '');
+  const text = await readFile(join(directory, NODE_FILES.removed), 'utf8').catch(() => '');
   return /^[0-9a-f]{32}$/.test(text) ? text : null;
 }

@@ -3,9 +3,7 @@ import { join } from 'node:path';
 import { type Logger, SmaltiError } from '@smalti/core';
 import { retryFileCall, syncFolder } from '@smalti/platform-node';
 import type { RestoreRecord } from '@smalti/raft';
-
-/** The file that `smalti restore` and `smalti recover` leave in a data directory: `{"cluster":"ID","joined":["n2"]}`. */
-const FILE = 'restored';
+import { NODE_FILES } from './layout.ts';
 
 type Content = Pick<RestoreRecord, 'cluster' | 'joined'>;
 
@@ -30,7 +28,9 @@ export class RestoreMarker implements RestoreRecord {
   static async create(data: string, cluster: string): Promise<void> {
     await write(data, { cluster, joined: [] }).catch((cause: NodeJS.ErrnoException) => {
       const code = cause.code === 'ENOSPC' || cause.code === 'EDQUOT' ? 'STORAGE_FULL' : 'STORAGE_ACCESS';
-      throw new SmaltiError(code, `${join(data, FILE)} cannot be written (${cause.code})`, { cause });
+      throw new SmaltiError(code, `${join(data, NODE_FILES.restored)} cannot be written (${cause.code})`, {
+        cause,
+      });
     });
   }
 
@@ -39,7 +39,7 @@ export class RestoreMarker implements RestoreRecord {
    * @throws SmaltiError `STORAGE_ACCESS`, `STORAGE_CORRUPT`.
    */
   static async open(data: string, logger: Logger): Promise<RestoreMarker | null> {
-    const file = join(data, FILE);
+    const file = join(data, NODE_FILES.restored);
     const text = await readFile(file, 'utf8').catch((cause: NodeJS.ErrnoException) => {
       if (cause.code === 'ENOENT') return null;
       const message = `${file} cannot be read (${cause.code}); give the directory to the node's user, with chown -R`;
@@ -58,7 +58,7 @@ export class RestoreMarker implements RestoreRecord {
 
   end(): void {
     this.#enqueue(async () => {
-      await rm(join(this.#data, FILE), { force: true });
+      await rm(join(this.#data, NODE_FILES.restored), { force: true });
       await syncFolder(this.#data);
     });
   }
@@ -72,13 +72,15 @@ export class RestoreMarker implements RestoreRecord {
   #enqueue(operation: () => Promise<void>): void {
     if (this.#isClosed) return;
     this.#work = this.#work.then(operation).catch(({ code }: NodeJS.ErrnoException) => {
-      this.#logger.warn(`${join(this.#data, FILE)} cannot be updated (${code}); the next start tries again`);
+      this.#logger.warn(
+        `${join(this.#data, NODE_FILES.restored)} cannot be updated (${code}); the next start tries again`,
+      );
     });
   }
 }
 
 async function write(data: string, content: Content): Promise<void> {
-  const file = join(data, FILE);
+  const file = join(data, NODE_FILES.restored);
   await writeFile(`${file}.new`, `${JSON.stringify(content)}\n`, { mode: 0o600, flush: true });
   await retryFileCall(() => rename(`${file}.new`, file));
   await syncFolder(data);

@@ -1,17 +1,13 @@
 import { access, mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { SmaltiError } from '@smalti/core';
+import { IDENTITY_FILE } from '@smalti/core/steps';
 import { retryFileCall, syncFolder } from '@smalti/platform-node';
-import { contentOf, lockDirectory, NODE_LOCK, type Release } from './lock.ts';
+import { NODE_FOLDERS, NODE_LOCK } from './layout.ts';
+import { contentOf, lockDirectory, type Release } from './lock.ts';
 
 /* `smalti restore` and `smalti recover` build a data directory before a node starts in it. */
 
-/** The folder for checkpoints in a node's directory. */
-export const CHECKPOINTS = 'checkpoints';
-/** The restore is unfinished while this folder exists. The log is built inside it. */
-const UNFINISHED = 'restore-unfinished';
-/** The file that marks a directory as a node's data directory. */
-const IDENTITY = 'identity';
 /** Describes the possible users of a restore's target directory, for the error message. */
 const USER = 'a node or another restore';
 
@@ -62,11 +58,12 @@ export async function beginRestore(data: string): Promise<Unfinished> {
   try {
     // Check again under the lock: another process may have used the directory in the meantime.
     await refuseContent(data);
-    const log = join(data, UNFINISHED);
+    const log = join(data, NODE_FOLDERS.unfinishedRestore);
     await mkdir(log, { recursive: true, mode: 0o700 });
     await syncFolder(data);
     for (const name of await contentOf(data))
-      if (name !== UNFINISHED && name !== NODE_LOCK) await rm(join(data, name), { recursive: true });
+      if (name !== NODE_FOLDERS.unfinishedRestore && name !== NODE_LOCK)
+        await rm(join(data, name), { recursive: true });
     for (const name of await readdir(log)) await rm(join(log, name), { recursive: true });
     return { log, release };
   } catch (error) {
@@ -77,13 +74,14 @@ export async function beginRestore(data: string): Promise<Unfinished> {
 
 /** Turns the directory into a node's data directory. Its contents must be durable and closed, and its lock must still be held. */
 export async function finishRestore(data: string): Promise<void> {
-  const log = join(data, UNFINISHED);
+  const log = join(data, NODE_FOLDERS.unfinishedRestore);
   const names = (await contentOf(log)).filter((name) => name !== NODE_LOCK);
   // Move the `identity` file last: without it, the other files do not count as a log.
-  for (const name of names.filter((each) => each !== IDENTITY))
+  for (const name of names.filter((each) => each !== IDENTITY_FILE))
     await retryFileCall(() => rename(join(log, name), join(data, name)));
   await syncFolder(data);
-  if (names.includes(IDENTITY)) await retryFileCall(() => rename(join(log, IDENTITY), join(data, IDENTITY)));
+  if (names.includes(IDENTITY_FILE))
+    await retryFileCall(() => rename(join(log, IDENTITY_FILE), join(data, IDENTITY_FILE)));
   await syncFolder(data);
   await rm(log, { recursive: true });
   await syncFolder(data);
@@ -91,7 +89,7 @@ export async function finishRestore(data: string): Promise<void> {
 
 /** Returns true if a restore has begun in the directory, and has not finished. */
 export async function isUnfinished(data: string): Promise<boolean> {
-  return await access(join(data, UNFINISHED)).then(
+  return await access(join(data, NODE_FOLDERS.unfinishedRestore)).then(
     () => true,
     () => false,
   );

@@ -3,13 +3,12 @@ import { chmod, copyFile, mkdir, readdir, realpath, rm, stat, statfs } from 'nod
 import { constants as osConstants, tmpdir } from 'node:os';
 import { basename, join, relative, resolve, sep } from 'node:path';
 import { SmaltiError } from '@smalti/core';
+import { LOCK_FILE_PREFIX } from '@smalti/platform-node';
 
 /** The space that a copy leaves free, because a node may be writing to the same disk. */
 const MIN_FREE_BYTES = 64 * 1024 * 1024;
 const MIB = 1024 * 1024;
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
-/** The prefix of the files that hold directory locks. Closing such a file would release a lock that this process holds. */
-const LOCK_PREFIX = '.smalti-';
 
 /**
  * A store's files could not be copied (`STORAGE_FULL`, `STORAGE_ACCESS`), or the store did not find its log from the copy
@@ -139,7 +138,8 @@ async function list(directory: string, isWanted: (name: string) => boolean): Pro
     // A link to a folder that contains the link would be followed forever.
     if (above.some((each) => `${each}${sep}`.startsWith(real.endsWith(sep) ? real : `${real}${sep}`))) return;
     for (const name of (await readdir(real)).sort()) {
-      if (name.startsWith(LOCK_PREFIX) || (folder === '' && !isWanted(name))) continue;
+      // Closing a lock file would release a lock that this process holds.
+      if (name.startsWith(LOCK_FILE_PREFIX) || (folder === '' && !isWanted(name))) continue;
       const path = join(folder, name);
       const stats = await stat(join(real, name)).catch(unlessGone);
       if (stats?.isFile() || stats?.isDirectory()) entries.push({ path, stats });

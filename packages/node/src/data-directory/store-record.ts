@@ -2,12 +2,8 @@ import { open, readFile, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type GroupId, SmaltiError, type StoreIdentity } from '@smalti/core';
 import { retryFileCall, syncFolder } from '@smalti/platform-node';
+import { NODE_FILES } from './layout.ts';
 
-/**
- * The file that records which store plugin wrote a directory. The built-in stores do not use it, because their `identity` file
- * identifies them.
- */
-export const STORE_RECORD = 'store.json';
 const FORMAT = 1;
 
 /** The plugin that wrote a directory, and the node that it wrote for. */
@@ -24,7 +20,7 @@ export interface StoreRecord extends StoreIdentity {
  * @throws SmaltiError `STORAGE_CORRUPT`, `STORAGE_VERSION`, `STORAGE_ACCESS`.
  */
 export async function readStoreRecord(directory: string): Promise<StoreRecord | null> {
-  const file = join(directory, STORE_RECORD);
+  const file = join(directory, NODE_FILES.storeRecord);
   let record: (StoreRecord & { readonly format: unknown }) | null = null;
   try {
     record = JSON.parse(await readFile(file, 'utf8'));
@@ -49,7 +45,7 @@ export async function readStoreRecord(directory: string): Promise<StoreRecord | 
 
 /** Replaces the record atomically and durably. @throws SmaltiError `STORAGE_FULL`, `STORAGE_ACCESS`. */
 export async function writeStoreRecord(directory: string, record: StoreRecord): Promise<void> {
-  const path = join(directory, STORE_RECORD);
+  const path = join(directory, NODE_FILES.storeRecord);
   try {
     const file = await open(`${path}.new`, 'w', 0o600);
     try {

@@ -1,4 +1,4 @@
-import { directoryOwner } from '../data-directory/directory-owner.ts';
+import type { DefaultId } from '../data-directory/directory-owner.ts';
 import { isWildcard } from '../network/reachability.ts';
 import { NO_KEY, PORTLESS_ID } from '../runtime/portless.ts';
 import { type GroupKeys, keysIn } from '../settings/key-file.ts';
@@ -14,9 +14,14 @@ const NEED_PORT = ['listen', 'advertise', 'peers', 'join', 'cluster', 'discover'
 /**
  * Returns the settings of a member that is embedded in a program.
  * @param storedId the node id stored in a directory that was created without a peer port.
+ * @param owner the id of the directory's log.
  * @throws SmaltiError `BAD_OPTION` that names the option.
  */
-export function memberSettings(options: Partial<MemberOptions>, storedId?: string): MemberSettings {
+export function memberSettings(
+  options: Partial<MemberOptions>,
+  storedId?: string,
+  owner: DefaultId = {},
+): MemberSettings {
   const source = SettingsSource.ofOptions(options);
   const common = { ...optionSettings(source, options), keyFile: 'the key option' };
   const { logStore, checkpointStore, transport } = common.plugins ?? {};
@@ -34,10 +39,11 @@ export function memberSettings(options: Partial<MemberOptions>, storedId?: strin
   const discovers = usesDiscovery(common);
   const joins = common.join.length > 0 || discovers;
   // A process that joins may come back with another host name or address. Processes that bootstrap know each other by their addresses.
-  const stored = storedId ?? (joins && common.id === undefined ? directoryOwner(requireData()) : undefined);
-  const ownId =
-    common.id ?? stored ?? (discovers && isWildcard(common.advertise ?? listen) ? hostId() : undefined);
-  const { id, peers } = namesOf(ownId, stored, common.advertise ?? listen, source.get('peerAddresses'));
+  const { id: stored = storedId, damage } = joins && (common.id ?? storedId) === undefined ? owner : {};
+  const address = common.advertise ?? listen;
+  if (damage !== undefined && !discovers && isWildcard(address)) throw damage;
+  const ownId = common.id ?? stored ?? (discovers && isWildcard(address) ? hostId() : undefined);
+  const { id, peers } = namesOf(ownId, stored, address, source.get('peerAddresses'));
   return {
     ...common,
     id,

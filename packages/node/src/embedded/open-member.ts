@@ -1,11 +1,11 @@
 import { type AnyStateMachine, SmaltiError } from '@smalti/core';
 import type { KvMachine } from '@smalti/keyspace';
 import { toLogger } from '@smalti/platform-node';
+import { defaultIdIn, storedId } from '../data-directory/directory-owner.ts';
 import type { CallsTo } from '../gateway/typed-calls.ts';
 import { type AnyGroup, type GroupOf, isKeyspace } from '../machine/node-machine.ts';
 import { KvNode } from '../runtime/kv-node.ts';
 import type { NodeParts } from '../runtime/node-deps.ts';
-import { storedId } from '../runtime/portless.ts';
 import { UsageError } from '../settings/usage-error.ts';
 import type { MemberOptions } from './generated/options.ts';
 import { keysOf, memberSettings } from './member-options.ts';
@@ -42,7 +42,8 @@ async function startMember<Machine extends AnyStateMachine>(
   deps: NodeParts,
 ): Promise<Member<Machine>> {
   const data: unknown = Reflect.get(Object(options), 'data');
-  const settings = memberSettings(options, typeof data === 'string' ? await storedId(data) : undefined);
+  const [id, owner] = typeof data === 'string' ? await Promise.all([storedId(data), defaultIdIn(data)]) : [];
+  const settings = memberSettings(options, id, owner);
   const { keys, comments = [], doubt } = keysOf(options);
   const { signal, meter, tracer } = options;
   const quiet = new StartLogger();

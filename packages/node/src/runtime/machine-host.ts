@@ -12,12 +12,10 @@ import {
 import { KvMachine } from '@smalti/keyspace';
 import { makeDirectory } from '../data-directory/create.ts';
 import type { InRoom } from '../data-directory/disk-full-retry.ts';
+import { NODE_FOLDERS } from '../data-directory/layout.ts';
 import type { MachineOpener } from '../machine/node-machine.ts';
 import { createMachine, markUsed, openMachine } from '../settings/machine-setting.ts';
 import type { MemberSettings } from '../settings/settings.ts';
-
-/** The folder in a node's directory that belongs to its state machine. */
-export const MACHINE_STATE = 'machine-state';
 
 /** Creates or opens the one state machine of a node, and closes it if no group has taken it over. */
 export class MachineHost {
@@ -58,7 +56,7 @@ export class MachineHost {
     const { data, id, machine: opener } = this.#settings;
     if (typeof opener !== 'object') return;
     this.#temporary = data === '' ? await mkdtemp(join(tmpdir(), 'smalti-machine-')) : null;
-    const directory = this.#temporary ?? join(data, MACHINE_STATE);
+    const directory = this.#temporary ?? join(data, NODE_FOLDERS.machineState);
     await room(() => makeDirectory(directory, "the state machine's directory"));
     const aborted = () =>
       new SmaltiError('ABORTED', 'the start was aborted while the state machine was being opened');

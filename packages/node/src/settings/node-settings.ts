@@ -1,7 +1,7 @@
 /** Turns the values of the schema into the settings of a node, and applies the rules that involve more than one setting. */
 import { hostname } from 'node:os';
 import { findTimingConflict } from '@smalti/raft';
-import { directoryOwner } from '../data-directory/directory-owner.ts';
+import { defaultIdIn } from '../data-directory/directory-owner.ts';
 import { checkToken, readTokenFile } from './admin-token.ts';
 import { tlsFiles } from './certificates.ts';
 import { isTlsUrl } from './checks.ts';
@@ -19,13 +19,17 @@ const ARCHIVE = ['archiveEveryMs', 'archiveGenerations', 'archiveDays'] as const
 
 /**
  * Returns the settings of `smalti node`.
- *
- * @throws UsageError that names the flag, variable or key, its value, and what to do.
+ * @throws UsageError that names the flag, variable or key, its value, and what to do; SmaltiError `STORAGE_*` for an unreadable id.
  */
-export function nodeSettings(flags: Flags, environment: Environment = process.env): ProcessSettings {
+export async function nodeSettings(
+  flags: Flags,
+  environment: Environment = process.env,
+): Promise<ProcessSettings> {
   const source = SettingsSource.ofCommand(flags, environment);
   const common = commonSettings(source);
-  const id = common.id ?? (common.data === undefined ? undefined : directoryOwner(common.data));
+  const { id = common.id, damage } =
+    common.id === undefined && common.data !== undefined ? await defaultIdIn(common.data) : {};
+  if (damage !== undefined && !usesDiscovery(common)) throw damage;
   const configFile = source.get('config');
   const settings: ProcessSettings = {
     ...common,

@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type LogFields, type Logger, silentLogger } from '@smalti/core';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { AUDIT_FILE, type AuditDeps, AuditLog, readAudit } from '../../src/audit/audit-log.ts';
+import { type AuditDeps, AuditLog, readAudit } from '../../src/audit/audit-log.ts';
+import { NODE_FILES } from '../../src/data-directory/layout.ts';
 
 let directory: string;
 let output: [level: string, message: string, fields: LogFields | undefined][];
@@ -42,7 +43,7 @@ describe('the audit log of a node', () => {
       { time: 1_700_000_000_000, node: 'n1', ...removal },
       { time: 1_700_000_000_000, node: 'n1', ...removal, detail: 'skip entry 7: "a\nb"' },
     ]);
-    expect(statSync(join(directory, AUDIT_FILE)).mode & 0o077).toBe(0);
+    expect(statSync(join(directory, NODE_FILES.audit)).mode & 0o077).toBe(0);
   });
 
   it('keeps the newest records, and truncates long ones', async () => {
@@ -65,12 +66,12 @@ describe('the audit log of a node', () => {
       '{"time":1}',
       '{"time":1,"node":"n1","order":"else","detail":"","by":"","outcome":""}',
     ];
-    appendFileSync(join(directory, AUDIT_FILE), `${odd.join('\n')}\n{"time":17`);
+    appendFileSync(join(directory, NODE_FILES.audit), `${odd.join('\n')}\n{"time":17`);
     expect(await readAudit(directory)).toEqual(audit.entries);
   });
 
   it('continues if the file cannot be written, warns once, and retries', async () => {
-    const inTheWay = join(directory, `${AUDIT_FILE}.new`);
+    const inTheWay = join(directory, `${NODE_FILES.audit}.new`);
     mkdirSync(inTheWay);
     const audit = await AuditLog.open(directory, 'n1', parts);
     audit.record(removal);
@@ -84,7 +85,7 @@ describe('the audit log of a node', () => {
     rmdirSync(inTheWay);
     timers.shift()?.();
     await audit.close();
-    expect(readFileSync(join(directory, AUDIT_FILE), 'utf8').split('\n')).toHaveLength(2);
+    expect(readFileSync(join(directory, NODE_FILES.audit), 'utf8').split('\n')).toHaveLength(2);
   });
 
   it('does not block on close', async () => {

@@ -1,10 +1,11 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { appendFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { silentLogger, toIncarnation, toPeerId } from '@smalti/core';
 import { nodePlatform, openDisk } from '@smalti/platform-node';
 import { openWal } from '@smalti/storage-wal';
 import { expect, it, onTestFinished } from 'vitest';
+import { defaultIdIn } from '../../src/data-directory/directory-owner.ts';
 import { writeStoreRecord } from '../../src/data-directory/store-record.ts';
 import { memberSettings } from '../../src/embedded/member-options.ts';
 import { hostId, nodeSettings } from '../../src/settings/node-settings.ts';
@@ -30,24 +31,50 @@ const STORES: Record<string, (data: string) => Promise<unknown>> = {
     }),
 };
 
+/** Returns a new directory, and functions that return the id that the command and the library choose for it. */
+function directory() {
+  const data = mkdtempSync(join(tmpdir(), 'smalti-owner-'));
+  onTestFinished(() => rmSync(data, { recursive: true }));
+  const ofFlags = async (flags: object) =>
+    (await nodeSettings({ data, listen: '9001', http: '8001', 'key-file': 'k', ...flags }, {})).id;
+  const ofOptions = async (options: object) =>
+    memberSettings({ data, listen: '10.0.0.1:9001', ...options }, undefined, await defaultIdIn(data)).id;
+  return { data, ofFlags, ofOptions };
+}
+
 it.each(Object.entries(STORES))(
   'a node without an id takes the one that %s has recorded',
   async (_, create) => {
-    const data = mkdtempSync(join(tmpdir(), 'smalti-owner-'));
-    onTestFinished(() => rmSync(data, { recursive: true }));
-    const ofFlags = (flags: object) =>
-      nodeSettings({ data, listen: '9001', http: '8001', 'key-file': 'k', ...flags }, {}).id;
-    const ofOptions = (options: object) => memberSettings({ data, listen: '10.0.0.1:9001', ...options }).id;
-    expect([ofFlags({ discover }), ofOptions({ discover })]).toEqual([hostId(), '10.0.0.1-9001']);
-    expect(() => ofFlags({ bootstrap: true })).toThrow('--id: is missing');
+    const { data, ofFlags, ofOptions } = directory();
+    expect([await ofFlags({ discover }), await ofOptions({ discover })]).toEqual([hostId(), '10.0.0.1-9001']);
+    await expect(ofFlags({ bootstrap: true })).rejects.toThrow('--id: is missing');
     await create(data);
-    expect([ofFlags({ discover }), ofFlags({ bootstrap: true })]).toEqual([node, node]);
-    expect([ofOptions({ discover, listen: '[::]:9001' }), ofOptions({ join: ['10.0.0.2:9001'] })]).toEqual([
-      node,
-      node,
+    expect([await ofFlags({ discover }), await ofFlags({ bootstrap: true })]).toEqual([node, node]);
+    expect(await ofOptions({ discover, listen: '[::]:9001' })).toBe(node);
+    expect(await ofOptions({ join: ['10.0.0.2:9001'] })).toBe(node);
+    expect([await ofFlags({ discover, id: 'n1' }), await ofOptions({ discover, id: 'n1' })]).toEqual([
+      'n1',
+      'n1',
     ]);
-    expect([ofFlags({ discover, id: 'n1' }), ofOptions({ discover, id: 'n1' })]).toEqual(['n1', 'n1']);
     // Processes that bootstrap a group name each other by their addresses.
-    expect(ofOptions({ peers: ['10.0.0.2:9001'] })).toBe('10.0.0.1-9001');
+    expect(await ofOptions({ peers: ['10.0.0.2:9001'] })).toBe('10.0.0.1-9001');
   },
 );
+
+it('reports a damaged identity file if the node has no other id, and otherwise leaves that to the log store', async () => {
+  const { data, ofFlags, ofOptions } = directory();
+  await STORES['the built-in store']?.(data);
+  appendFileSync(join(data, 'identity'), 'x');
+  const damage = {
+    code: 'STORAGE_CORRUPT',
+    message: expect.stringContaining('the identity file is damaged'),
+  };
+  const joining = { join: ['10.0.0.2:9001'] };
+  await expect(ofFlags({ bootstrap: true })).rejects.toMatchObject(damage);
+  await expect(ofOptions({ ...joining, listen: '[::]:9001' })).rejects.toMatchObject(damage);
+  expect([await ofFlags({ discover }), await ofFlags({ bootstrap: true, id: 'n1' })]).toEqual([
+    hostId(),
+    'n1',
+  ]);
+  expect(await ofOptions(joining)).toBe('10.0.0.1-9001');
+});

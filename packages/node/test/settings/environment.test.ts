@@ -15,7 +15,7 @@ const FLAGS = {
   bootstrap: true,
 };
 
-it('prefers flags to variables, and variables to the config file', () => {
+it('prefers flags to variables, and variables to the config file', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'smalti-environment-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const config = join(directory, 'config.json');
@@ -31,7 +31,7 @@ it('prefers flags to variables, and variables to the config file', () => {
     SMALTI_PROTECTED_MODE: '1',
     SMALTI_MAX_MEMORY: '1Gi',
   };
-  expect(nodeSettings(FLAGS, environment)).toMatchObject({
+  expect(await nodeSettings(FLAGS, environment)).toMatchObject({
     id: 'n1',
     network: 'variable',
     sync: 'replay',
@@ -41,15 +41,15 @@ it('prefers flags to variables, and variables to the config file', () => {
   });
 });
 
-it('refuses a JWKS URL whose audience is an empty variable', () => {
+it('refuses a JWKS URL whose audience is an empty variable', async () => {
   const environment = { SMALTI_TICKET_JWKS_URL: 'https://127.0.0.1:1/', SMALTI_TICKET_AUDIENCE: '' };
-  expect(() => nodeSettings({ ...FLAGS, 'ticket-issuer': 'a' }, environment)).toThrow(
+  await expect(nodeSettings({ ...FLAGS, 'ticket-issuer': 'a' }, environment)).rejects.toThrow(
     'SMALTI_TICKET_JWKS_URL: needs --ticket-audience',
   );
 });
 
-it('names the variable that has an invalid value', () => {
-  expect(() => nodeSettings(FLAGS, { SMALTI_LOG_LEVEL: 'loud' })).toThrow(
+it('names the variable that has an invalid value', async () => {
+  await expect(nodeSettings(FLAGS, { SMALTI_LOG_LEVEL: 'loud' })).rejects.toThrow(
     /^SMALTI_LOG_LEVEL "loud": must be one of/,
   );
 });

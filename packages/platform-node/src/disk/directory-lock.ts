@@ -18,12 +18,12 @@ import { retryFileCall } from './until-granted.ts';
  */
 
 /** The name prefix of lock files. These files belong to the disk implementation and stay empty. */
-const PREFIX = '.smalti-';
+export const LOCK_FILE_PREFIX = '.smalti-';
 const UNKNOWN_HOLDER = 'an unidentified process';
 
 /** Returns true if the file exists only to be locked. */
 export function isLockFile(name: string): boolean {
-  return name.startsWith(PREFIX);
+  return name.startsWith(LOCK_FILE_PREFIX);
 }
 
 /** Acquires the lock `name` in a directory. Fails with `locked`, naming the process that holds it. */
@@ -64,7 +64,7 @@ export async function findHolder(folder: string, name: string): Promise<LockHold
 
 async function take(folder: string, name: string): Promise<DiskLock> {
   const found = await stat(folder, { bigint: true });
-  const file = lockFile(join(folder, PREFIX + name));
+  const file = lockFile(join(folder, LOCK_FILE_PREFIX + name));
   if (file.state === 'taken') throw await locked(folder, name);
   const releaseFile = file.state === 'held' ? file.release : () => {};
   try {

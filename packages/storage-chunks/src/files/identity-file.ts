@@ -21,7 +21,7 @@ import {
   UNFINISHED_IDENTITY_FILE,
 } from '@smalti/core/steps';
 import { packOfIndex } from '../format/index-file.ts';
-import { indexOfManifest } from '../format/manifest-file.ts';
+import { indexOfManifest, UNFINISHED_MANIFEST } from '../format/manifest-file.ts';
 import { packNumber } from './pack.ts';
 
 /** The owner of a checkpoint directory: one group on one node. */
@@ -32,9 +32,23 @@ export interface ChunksOwner {
   readonly group: GroupId;
 }
 
+const IDENTITY_PREFIX = 'smalti chunks ';
 /** The format version, which covers every file in the directory but the index files. */
-const VERSION = 'smalti chunks 1';
+const VERSION = `${IDENTITY_PREFIX}1`;
 const FORM = /^node (\S{1,64})\nincarnation ([0-9a-f]{32})\ngroup ([0-9a-f]{64})$/;
+
+const OTHER_FILES = [IDENTITY_FILE, UNFINISHED_IDENTITY_FILE, UNFINISHED_MANIFEST];
+
+/** Recognizes the files of this store, for tools that measure or empty its directory. The files of the lock belong to the disk. */
+export const chunkFiles = {
+  /** The identity file starts with this text in every format version. */
+  identityPrefix: IDENTITY_PREFIX as string,
+  /** Returns true if the store may write a file of this name. */
+  includes: (name: string): boolean =>
+    isOfCheckpoints(name) || packOfIndex(name) !== null || OTHER_FILES.includes(name),
+  /** Returns true for a file with chunks or a manifest. */
+  holdsData: (name: string): boolean => isOfCheckpoints(name),
+} as const;
 
 function linesOf({ node, incarnation, group }: ChunksOwner): readonly string[] {
   return [`node ${node}`, `incarnation ${incarnation}`, `group ${group}`];

@@ -28,12 +28,26 @@ import { corrupt } from '../errors.ts';
 import { segmentNumber } from '../format/segment-name.ts';
 import type { StorePorts } from './environment.ts';
 import { HARD_STATE_FILE } from './hard-state-file.ts';
+import { RECORD_FILE, UNFINISHED_RECORD_FILE } from './record-file.ts';
 
 /** The format version, which covers every file in the directory. */
 const FORMAT_VERSION = 1;
 
-const FORM = /^smalti wal (\d{1,9})(?:\n([\s\S]*))?$/;
+const IDENTITY_PREFIX = 'smalti wal ';
+const FORM = new RegExp(`^${IDENTITY_PREFIX}(\\d{1,9})(?:\\n([\\s\\S]*))?$`);
 const BODY = /^node (\S+)\nincarnation ([0-9a-f]{32})$/;
+
+const OTHER_FILES = [IDENTITY_FILE, UNFINISHED_IDENTITY_FILE, RECORD_FILE, UNFINISHED_RECORD_FILE];
+
+/** Recognizes the files of this store, for tools that measure or empty its directory. The files of the lock belong to the disk. */
+export const walFiles = {
+  /** The identity file starts with this text in every format version. */
+  identityPrefix: IDENTITY_PREFIX as string,
+  /** Returns true if the store may write a file of this name. */
+  includes: (name: string): boolean => isOfLog(name) || OTHER_FILES.includes(name),
+  /** Returns true for a file with log entries or votes. */
+  holdsData: (name: string): boolean => isOfLog(name),
+} as const;
 
 /** Returns the checks that recognize a directory as the log directory of `node`. */
 export function directoryOf(
@@ -104,7 +118,7 @@ function isOfLog(name: string): boolean {
 }
 
 function encodeIdentity({ node, incarnation }: StoreIdentity, hasher: Hasher): Uint8Array {
-  const lines = [`smalti wal ${FORMAT_VERSION}`, `node ${node}`, `incarnation ${incarnation}`];
+  const lines = [IDENTITY_PREFIX + FORMAT_VERSION, `node ${node}`, `incarnation ${incarnation}`];
   return encodeText(lines, hasher);
 }
 
