@@ -4,7 +4,7 @@ export { ArchiveMemory } from './archive/archive-record.ts';
 export { Archiver, type ArchiverDeps } from './archive/archiver.ts';
 export { isS3Url, openArchive } from './archive/open-archive.ts';
 export type { AuditOrder } from './audit/audit-entry.ts';
-export { auditMade } from './audit/directory-creation.ts';
+export { auditMade } from './audit/audit-log.ts';
 export { giveUp, type Successor, successorOf } from './data-directory/abandoned-marker.ts';
 export { checkDirectory, makeDirectory } from './data-directory/create.ts';
 export { findOwner, storeId } from './data-directory/directory-owner.ts';
@@ -53,8 +53,8 @@ export { processHeap } from './memory/heap.ts';
 export { allMetrics, keptDistributions } from './metrics/all-metrics.ts';
 export { measure, NodeMetrics } from './metrics/node-metrics.ts';
 export { Recorder } from './metrics/recorder.ts';
-export { Access, isLoopback } from './network/access.ts';
-export { splitAddress } from './network/address.ts';
+export { Access } from './network/access.ts';
+export { isLoopback, splitAddress } from './network/address.ts';
 export { boundAddress, listenOn } from './network/listen.ts';
 export { NodeTls } from './network/node-tls.ts';
 export { isWildcard, unreachable } from './network/reachability.ts';
@@ -78,8 +78,8 @@ export { KvNode, type NodeEvents } from './runtime/kv-node.ts';
 export type { NodeParts } from './runtime/node-deps.ts';
 export { type GroupNaming, groupsNamed, groupsOf } from './runtime/open-node.ts';
 export { NO_KEY, PORTLESS_ID, PORTLESS_KEY } from './runtime/portless.ts';
+export { type StartStage, startStage } from './runtime/readiness.ts';
 export { servedCheckpoints } from './runtime/served-checkpoints.ts';
-export { type StartStage, startStage } from './runtime/start-stage.ts';
 export { WatchedLeases } from './runtime/watched-leases.ts';
 export { serveSchedules } from './schedules/schedule-service.ts';
 export type { ProtocolDeps, ProtocolServer, Protocols, ServedSettings } from './servers/protocols.ts';
@@ -89,7 +89,6 @@ export { catchUpHint } from './service/catch-up-hint.ts';
 export { CommandTimes } from './service/command-times.ts';
 export type { KvCheckpoints, KvLease } from './service/kv-checkpoints.ts';
 export { nodeTrouble } from './service/kv-memory.ts';
-export type { ServerCounts } from './service/kv-traffic.ts';
 export {
   calendarTimeOf,
   checkedMachineOf,
@@ -99,6 +98,7 @@ export {
   type KvRehearsal,
   type KvService,
   type NodeService,
+  type ServerCounts,
   timeOf,
   usesKeyspace,
 } from './service/node-service.ts';

@@ -1,7 +1,8 @@
 import { open, readFile, rename, stat } from 'node:fs/promises';
+import { userInfo } from 'node:os';
 import { join } from 'node:path';
-import type { Clock, Logger } from '@smalti/core';
-import { retryFileCall, syncFolder } from '@smalti/platform-node';
+import { type Clock, type Logger, silentLogger } from '@smalti/core';
+import { nodeClock, retryFileCall, syncFolder } from '@smalti/platform-node';
 import { NODE_FILES } from '../data-directory/layout.ts';
 import { type AuditEntry, type AuditOrder, bounded, entryOf } from './audit-entry.ts';
 
@@ -136,5 +137,25 @@ export async function readAudit(directory: string): Promise<readonly AuditEntry[
     return lines.flatMap((line) => entryOf(line) ?? []).slice(-MAX_AUDIT_ENTRIES);
   } catch {
     return [];
+  }
+}
+
+/** Records in the audit log how a directory was created, before its node first starts. */
+export async function auditMade(
+  directory: string,
+  node: string,
+  made: Pick<AuditEntry, 'order' | 'detail'>,
+): Promise<void> {
+  const audit = await AuditLog.open(directory, node, { clock: nodeClock, logger: silentLogger });
+  audit.record({ ...made, by: `${userName()}, on the command line`, outcome: 'done' });
+  await audit.close();
+}
+
+function userName(): string {
+  try {
+    return userInfo().username;
+  } catch {
+    // The user may have no name, for example in a container.
+    return `user ${process.getuid?.() ?? 'unknown'}`;
   }
 }

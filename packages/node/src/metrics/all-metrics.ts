@@ -3,7 +3,7 @@ import { KEYSPACE_SIGNATURE } from '../machine/node-machine.ts';
 import { MAX_QUEUES_SCANNED } from '../machine/queue-scan.ts';
 import { backupTrouble } from '../peer-queries/backup-report.ts';
 import { CALL_ERROR_CODES } from '../service/call-error-codes.ts';
-import type { ServerCounts } from '../service/kv-traffic.ts';
+import type { ServerCounts } from '../service/node-service.ts';
 import { eventLoopDelaySeconds } from './event-loop-delay.ts';
 import type { HistogramMetric, Metric, NumberMetric, Reading, Unit } from './metric.ts';
 import type { Sample } from './recorder.ts';

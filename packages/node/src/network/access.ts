@@ -1,16 +1,6 @@
-import { BlockList, isIP } from 'node:net';
 import type { TicketValidator } from '@smalti/core';
+import { isLoopback } from './address.ts';
 import { areSameSecret, digestOfSecret, type SecretDigest } from './secrets.ts';
-
-const LOOPBACK = new BlockList();
-LOOPBACK.addSubnet('127.0.0.0', 8, 'ipv4');
-LOOPBACK.addAddress('::1', 'ipv6');
-
-/** Returns true for a loopback address. */
-export function isLoopback(address: string): boolean {
-  const family = isIP(address);
-  return family !== 0 && LOOPBACK.check(address, family === 4 ? 'ipv4' : 'ipv6');
-}
 
 /**
  * Decides which clients may use a node. A client needs a password or a ticket. If no password is set, all clients are allowed, or only

@@ -1,3 +1,5 @@
+import { BlockList, isIP } from 'node:net';
+
 /** A host and a port. */
 export interface Address {
   readonly host: string;
@@ -16,4 +18,14 @@ export function splitAddress(text: string): Address {
     throw new RangeError('must be HOST:PORT, such as 127.0.0.1:9001, with a port of at most 65535');
   }
   return { host, port };
+}
+
+const LOOPBACK = new BlockList();
+LOOPBACK.addSubnet('127.0.0.0', 8, 'ipv4');
+LOOPBACK.addAddress('::1', 'ipv6');
+
+/** Returns true for a loopback address. */
+export function isLoopback(address: string): boolean {
+  const family = isIP(address);
+  return family !== 0 && LOOPBACK.check(address, family === 4 ? 'ipv4' : 'ipv6');
 }

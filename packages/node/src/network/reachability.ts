@@ -1,7 +1,6 @@
 import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import { isLoopback } from './access.ts';
-import { splitAddress } from './address.ts';
+import { isLoopback, splitAddress } from './address.ts';
 
 /**
  * Returns why the nodes at `others` cannot dial `address`: `address` is a loopback address, and one of those nodes is certainly on another machine.

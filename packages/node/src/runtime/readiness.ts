@@ -1,5 +1,5 @@
 import type { Refusal } from '@smalti/core';
-import type { GroupStatus } from '@smalti/raft';
+import { describeCatchUp, type GroupStatus } from '@smalti/raft';
 
 /** How long a node waits for silent peers before it reports ready anyway. Those peers may be started only once this node is ready. */
 const PEER_WAIT_MS = 5_000;
@@ -14,7 +14,7 @@ const OF_MEMBERS: ReadonlySet<Refusal['code']> = new Set<Refusal['code']>([
 ]);
 
 /** Returns the last refusal whose code the `matters` predicate accepts. Refusals of peers that have connected since are ignored. */
-export function refusalIn(
+function refusalIn(
   { refusals, bonds }: Pick<GroupStatus, 'refusals' | 'bonds'>,
   matters: (code: Refusal['code']) => boolean = () => true,
 ): Refusal | null {
@@ -36,4 +36,51 @@ export function awaitedPeers(status: GroupStatus, waitedMs: number): string | nu
   if (founding === null || waitedMs < PEER_WAIT_MS) return null;
   if (founding.missing === null || founding.missing.length === 0) return null;
   return refusalIn(status, (code) => OF_MEMBERS.has(code)) === null ? founding.why : null;
+}
+
+/** Returns a human-readable reason why a node is not online, as far as it is known. */
+export function whyWaiting(status: GroupStatus | null): string {
+  if (status === null) return 'it is opening its log';
+  const { leader, applied, committed, role } = status;
+  // The divergence alarm outlasts the repair, and keeps no node offline.
+  const trouble = status.trouble === status.checkpoints?.divergenceAlarm ? null : status.trouble;
+  if (status.unsafe) return `it is online, but it is not yet safe to stop another node: ${status.unsafe}`;
+  if (leader !== null) {
+    // Until a session has ended, the commit index is that of the node's own log.
+    if (status.sync?.session != null && status.machineFailure == null)
+      return `it is ${describeCatchUp(status)}${trouble === null ? '' : `; ${trouble}`}`;
+    const progress = `it has applied ${applied.index} of ${committed.index} entries`;
+    if (trouble !== null) return `${progress}; ${trouble}`;
+    return applied.index < committed.index
+      ? `${progress}, and is catching up`
+      : `${progress}, and is waiting for more`;
+  }
+  // For a member, its own diagnosis is more useful than a peer's refusal.
+  if (role !== 'blank' && trouble !== null) return trouble;
+  const refusal = refusalIn(status);
+  if (refusal !== null) return `${refusal.address}: ${refusal.code} ${refusal.detail}`;
+  return trouble ?? 'it cannot reach a leader';
+}
+
+/** The progress of a slow startup stage, before the node is online. */
+export interface StartStage {
+  readonly what: 'reading the log' | 'catching up' | 'applying the log';
+  readonly unit: 'bytes' | 'entries';
+  readonly done: number;
+  readonly all: number;
+}
+
+/** Returns the current stage; null if the node is waiting for peers, or the total is unknown. */
+export function startStage({
+  sync,
+  applied,
+  committed,
+}: Pick<GroupStatus, 'sync' | 'applied' | 'committed'>): StartStage | null {
+  const progress = sync?.session?.progress;
+  if (progress != null && progress.bytesTotal !== null) {
+    const { bytesDone: done, bytesTotal: all } = progress;
+    return { what: 'catching up', unit: 'bytes', done, all };
+  }
+  if (applied.index >= committed.index) return null;
+  return { what: 'applying the log', unit: 'entries', done: applied.index, all: committed.index };
 }

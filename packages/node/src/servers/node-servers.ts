@@ -1,8 +1,9 @@
 import { type Logger, SmaltiError, type TicketValidator } from '@smalti/core';
 import { nodeClock } from '@smalti/platform-node';
-import { Access, isLoopback } from '../network/access.ts';
+import { Access } from '../network/access.ts';
+import { isLoopback } from '../network/address.ts';
 import { NodeTls } from '../network/node-tls.ts';
-import type { KvTraffic } from '../service/kv-traffic.ts';
+import type { KvTraffic } from '../service/node-service.ts';
 import { type NodeService, usesKeyspace } from '../service/node-service.ts';
 import { certificateOf } from '../settings/certificates.ts';
 import { checked } from '../settings/flag-values.ts';

@@ -2,8 +2,7 @@ import type { Logger } from '@smalti/core';
 import type { ScriptEngine } from '@smalti/keyspace';
 import type { Access } from '../network/access.ts';
 import type { NodeTls } from '../network/node-tls.ts';
-import type { ServerCounts } from '../service/kv-traffic.ts';
-import type { KvService, NodeService } from '../service/node-service.ts';
+import type { KvService, NodeService, ServerCounts } from '../service/node-service.ts';
 import type { AllSettings } from '../settings/settings.ts';
 
 /** The settings that protocol servers read: addresses, credentials and limits. */

@@ -18,7 +18,6 @@ import type { ArchiveStatus } from './archive-status.ts';
 import type { CommandTimes } from './command-times.ts';
 import type { KvCheckpoints } from './kv-checkpoints.ts';
 import type { KvMemory } from './kv-memory.ts';
-import type { KvTraffic } from './kv-traffic.ts';
 
 export type KvGroup = Group<KvCommand, KvQuery, KvResult>;
 export type KvHandle = GroupHandle<KvCommand, KvQuery, KvResult>;
@@ -168,4 +167,21 @@ export function timeOf({ group, machine }: Pick<KvService, 'group' | 'machine'>)
 /** Returns the current calendar time, in milliseconds since 1970. It is the time to show to people and to Redis clients. */
 export function calendarTimeOf(service: Pick<KvService, 'group' | 'machine'>): number {
   return timeOf(service) - service.machine.leadMs;
+}
+/** A server's counters since it was opened. */
+export interface ServerCounts {
+  /** The number of open connections. */
+  readonly connections: number;
+  /** The total number of connections, including refused ones. */
+  readonly accepted: number;
+  /** The connections refused because of the connection limit or protected mode. */
+  readonly refused: number;
+  /** The number of Redis commands or HTTP requests. */
+  readonly requests: number;
+}
+
+/** The counters of a node's servers, by protocol; null for a protocol that is not served. */
+export interface KvTraffic {
+  readonly redis: ServerCounts | null;
+  readonly http: ServerCounts | null;
 }

@@ -12,8 +12,7 @@ import {
 } from '@smalti/core';
 import { normalizeEventFlags } from '@smalti/keyspace';
 import { dnsDiscovery } from '@smalti/platform-node';
-import { isLoopback } from '../network/access.ts';
-import { splitAddress } from '../network/address.ts';
+import { isLoopback, splitAddress } from '../network/address.ts';
 import { isWildcard } from '../network/reachability.ts';
 import { s3UrlIn, whyNoPath } from './archive-location.ts';
 import { mistypedIn, unreplacedIn } from './typing-hints.ts';

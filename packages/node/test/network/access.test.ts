@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { Access, isLoopback } from '../../src/network/access.ts';
+import { Access } from '../../src/network/access.ts';
+import { isLoopback } from '../../src/network/address.ts';
 
 describe('protected mode', () => {
   it.each([

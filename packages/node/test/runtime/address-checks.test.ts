@@ -3,8 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { silentLogger } from '@smalti/core';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { refuseUnreachable } from '../../src/runtime/address-checks.ts';
-import { refuseItself } from '../../src/runtime/refuse-itself.ts';
+import { refuseItself, refuseUnreachable } from '../../src/runtime/address-checks.ts';
 import type { NodeSettings } from '../../src/settings/settings.ts';
 
 /** No machine has this address, which is reserved for documentation. */

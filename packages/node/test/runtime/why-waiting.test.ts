@@ -1,6 +1,6 @@
 import type { GroupStatus } from '@smalti/raft';
 import { describe, expect, it } from 'vitest';
-import { whyWaiting } from '../../src/runtime/why-waiting.ts';
+import { whyWaiting } from '../../src/runtime/readiness.ts';
 
 const refused = {
   code: 'UNKNOWN_GROUP',
