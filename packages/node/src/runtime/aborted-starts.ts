@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { abortedError, onAbort, SmaltiError } from '@smalti/core';
 import { settingName } from '../settings/schema.ts';
-import type { MemberSettings } from '../settings/settings.ts';
+import type { AllSettings } from '../settings/settings.ts';
 
 /** How long a start waits for an aborted one to release its directory and ports. */
 const MAX_RELEASE_WAIT_MS = 5_000;
@@ -11,10 +11,10 @@ const PORT_SETTINGS = ['listen', 'resp', 'http'] as const;
  * The starts of this process that were aborted during their state machine's `open`. Each keeps its directory and ports until `open` has
  * settled, and its promise resolves when it has released them.
  */
-const abortedStarts = new Map<MemberSettings, Promise<void>>();
+const abortedStarts = new Map<AllSettings, Promise<void>>();
 
 /** Records an aborted start, until `ended` settles. */
-export function recordAbortedStart(settings: MemberSettings, ended: Promise<unknown>): void {
+export function recordAbortedStart(settings: AllSettings, ended: Promise<unknown>): void {
   const forget = (): void => void abortedStarts.delete(settings);
   abortedStarts.set(settings, ended.then(forget, forget));
 }
@@ -23,7 +23,7 @@ export function recordAbortedStart(settings: MemberSettings, ended: Promise<unkn
  * Waits until no aborted start of this process holds the directory or a port of `settings`.
  * @throws SmaltiError `STORAGE_LOCKED` or `ADDRESS_IN_USE` if that takes too long, `ABORTED`.
  */
-export async function awaitAbortedStarts(settings: MemberSettings, signal?: AbortSignal): Promise<void> {
+export async function awaitAbortedStarts(settings: AllSettings, signal?: AbortSignal): Promise<void> {
   for (const [earlier, released] of abortedStarts) {
     const shared = sharedSetting(earlier, settings);
     if (shared === undefined) continue;
@@ -45,7 +45,7 @@ export async function awaitAbortedStarts(settings: MemberSettings, signal?: Abor
 }
 
 /** Returns the setting by which two nodes need the same directory or port. */
-function sharedSetting(a: MemberSettings, b: MemberSettings) {
+function sharedSetting(a: AllSettings, b: AllSettings) {
   if (a.data !== '' && b.data !== '' && resolve(a.data) === resolve(b.data)) return 'data';
   return PORT_SETTINGS.find((key) => {
     const address = b[key];

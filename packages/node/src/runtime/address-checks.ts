@@ -3,7 +3,7 @@ import type { Logger } from '@smalti/core';
 import { contentOf } from '../data-directory/lock.ts';
 import { isOwnAddress, isWildcard, unreachable } from '../network/reachability.ts';
 import { settingName } from '../settings/schema.ts';
-import type { MemberSettings } from '../settings/settings.ts';
+import type { AllSettings } from '../settings/settings.ts';
 import { UsageError } from '../settings/usage-error.ts';
 
 /**
@@ -11,7 +11,7 @@ import { UsageError } from '../settings/usage-error.ts';
  * already a member continues with a warning.
  * @throws UsageError saying what to do.
  */
-export async function refuseUnreachable(settings: MemberSettings, logger: Logger): Promise<void> {
+export async function refuseUnreachable(settings: AllSettings, logger: Logger): Promise<void> {
   const { id, listen, advertise, peers, join, data } = settings;
   const own = [advertise, peers[id]].find((each) => each && !isWildcard(each)) ?? listen;
   const others = Object.entries(peers).flatMap(([peer, place]) => (peer === id ? [] : [place]));
@@ -29,7 +29,7 @@ export async function refuseUnreachable(settings: MemberSettings, logger: Logger
  * refused, and only logs a warning.
  * @throws UsageError saying what to do.
  */
-export async function refuseItself(settings: MemberSettings, logger: Logger): Promise<void> {
+export async function refuseItself(settings: AllSettings, logger: Logger): Promise<void> {
   const { id, join, listen, advertise, peers, data } = settings;
   const ownAddresses = [advertise, peers[id]];
   if (

@@ -15,7 +15,7 @@ import type { InRoom } from '../data-directory/disk-full-retry.ts';
 import { NODE_FOLDERS } from '../data-directory/layout.ts';
 import type { MachineOpener } from '../machine/node-machine.ts';
 import { createMachine, markUsed, openMachine } from '../settings/machine-setting.ts';
-import type { MemberSettings } from '../settings/settings.ts';
+import type { AllSettings } from '../settings/settings.ts';
 
 /** Creates or opens the one state machine of a node, and closes it if no group has taken it over. */
 export class MachineHost {
@@ -23,12 +23,12 @@ export class MachineHost {
   machine: AnyCheckedMachine;
   /** Rejects if the start's signal aborts while `open` is pending. */
   readonly abandoned: Promise<never>;
-  readonly #settings: MemberSettings;
+  readonly #settings: AllSettings;
   #temporary: string | null = null;
   #abandon: (error: SmaltiError) => void = () => {};
 
   /** @throws SmaltiError `BAD_OPTION`, `PLUGIN_MISMATCH`, or what the `machine` function throws. */
-  constructor(settings: MemberSettings) {
+  constructor(settings: AllSettings) {
     const { machine } = settings;
     if (settings.paging && machine === undefined) {
       const text =

@@ -21,7 +21,7 @@ import { isHub, type TransportContext } from '../plugins/kinds.ts';
 import { closeRefused, type NodePlugins } from '../plugins/node-plugins.ts';
 import { MIN_KEY_BYTES } from '../settings/key-file.ts';
 import { type SettingsOrigin, settingName } from '../settings/schema.ts';
-import type { MemberSettings } from '../settings/settings.ts';
+import type { AllSettings } from '../settings/settings.ts';
 import type { NodeParts } from './node-deps.ts';
 import { noTransport, PORTLESS_KEY } from './portless.ts';
 import { BUILT_IN_SIGNATURE } from './sync-strategies.ts';
@@ -40,7 +40,7 @@ export type NodeTransport = Transport & Partial<Pick<WsTransport, 'renewCertific
  * @throws SmaltiError `ADDRESS_IN_USE` or `BAD_OPTION`, naming the flag.
  */
 export async function openTransport(
-  settings: MemberSettings,
+  settings: AllSettings,
   platform: Platform,
   tls: NodeTls | null,
   plugins: NodePlugins,
@@ -106,7 +106,7 @@ export interface OpenNode {
  * @throws SmaltiError `STORAGE_*`, `ABORTED`.
  */
 export async function openNode(
-  settings: MemberSettings & Pick<GroupNaming, 'signature'>,
+  settings: AllSettings & Pick<GroupNaming, 'signature'>,
   keys: readonly Uint8Array[],
   transport: Transport,
   platform: Platform,
@@ -150,7 +150,7 @@ export async function openNode(
 
 /** Creates a node without a data directory. The node closes the transport. */
 export function openMemoryNode(
-  settings: MemberSettings,
+  settings: AllSettings,
   transport: Transport,
   platform: Platform,
   plugins: NodePlugins,

@@ -1,5 +1,7 @@
-import type { Refusal } from '@smalti/core';
+import type { Clock, Refusal, SmaltiError } from '@smalti/core';
 import { describeCatchUp, type GroupStatus } from '@smalti/raft';
+import type { AnyGroup } from '../machine/node-machine.ts';
+import { OnlineTracker } from './online-tracker.ts';
 
 /** How long a node waits for silent peers before it reports ready anyway. Those peers may be started only once this node is ready. */
 const PEER_WAIT_MS = 5_000;
@@ -12,6 +14,47 @@ const OF_MEMBERS: ReadonlySet<Refusal['code']> = new Set<Refusal['code']>([
   'VERSION_MISMATCH',
   'ALREADY_BONDED',
 ]);
+/** How long a command waits for the log to open, which is as long as it would wait for a leader. */
+const OPENING_MS = 10_000;
+
+/** Follows a node from its start, through the opening of its log, to being online. */
+export class Readiness {
+  #tracker: OnlineTracker | null = null;
+  /** Returns the time since the log was opened. */
+  aliveMs = (): number => 0;
+  /** The callers that wait for the log to open. */
+  readonly #callers = new Set<() => void>();
+
+  get online(): boolean {
+    return this.#tracker?.online ?? false;
+  }
+
+  /** Resolves at `releaseCallers`, or after `OPENING_MS`. */
+  waitForLog(): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = setTimeout(() => done(), OPENING_MS).unref();
+      const done = (): void => {
+        clearTimeout(timer);
+        this.#callers.delete(done);
+        resolve();
+      };
+      this.#callers.add(done);
+    });
+  }
+
+  releaseCallers(): void {
+    for (const done of this.#callers) done();
+  }
+
+  /** Call it when the log is open. The result resolves if the group removes this node. */
+  follow(group: AnyGroup, clock: Clock, changed: (online: boolean) => void): Promise<SmaltiError> {
+    const since = clock.now();
+    this.aliveMs = () => clock.now() - since;
+    this.releaseCallers();
+    this.#tracker = new OnlineTracker(group, changed);
+    return this.#tracker.removed;
+  }
+}
 
 /** Returns the last refusal whose code the `matters` predicate accepts. Refusals of peers that have connected since are ignored. */
 function refusalIn(

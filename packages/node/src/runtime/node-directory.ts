@@ -1,0 +1,91 @@
+import type { AnyStateMachine, Logger } from '@smalti/core';
+import type { GroupStatus, JoinOptions, Platform } from '@smalti/raft';
+import { refuseGivenUp } from '../data-directory/abandoned-marker.ts';
+import { checkDirectory } from '../data-directory/create.ts';
+import { storeId } from '../data-directory/directory-owner.ts';
+import { DiskMeter } from '../data-directory/disk-meter.ts';
+import { LastOpen } from '../data-directory/last-start.ts';
+import { markRemoved, renewIfRemoved } from '../data-directory/removed-marker.ts';
+import { RestoreMarker } from '../data-directory/restore-marker.ts';
+import { refuseUnfinished } from '../data-directory/restore-target.ts';
+import { isKeyspace } from '../machine/node-machine.ts';
+import type { Plugins } from '../plugins/kinds.ts';
+import { usesDiscovery } from '../settings/node-settings.ts';
+import { settingName } from '../settings/schema.ts';
+import type { AllSettings } from '../settings/settings.ts';
+import { refuseItself, refuseUnreachable } from './address-checks.ts';
+import type { Shutdown } from './shutdown.ts';
+
+type Claim = Pick<
+  JoinOptions<unknown, unknown, unknown>,
+  'leadAloneAtOnce' | 'leasesAreOrphaned' | 'restored'
+>;
+
+/** Checks, claims and measures the data directory of a running node. Each step adds its cleanup to `closers`. */
+export class NodeDirectory {
+  lastOpen: LastOpen | null = null;
+  diskMeter: DiskMeter | null = null;
+  readonly #settings: AllSettings;
+  readonly #closers: Shutdown['closers'];
+
+  constructor(settings: AllSettings, closers: Shutdown['closers']) {
+    this.#settings = settings;
+    this.#closers = closers;
+  }
+
+  /** Refuses a start that cannot succeed, before any port is opened. Returns the cluster that the node must belong to, or null. */
+  async check(logger: Logger, statusOf: () => GroupStatus | undefined): Promise<string | null> {
+    const settings = this.#settings;
+    const dataName = settingName(settings, 'data');
+    await checkDirectory(settings.data, dataName);
+    await refuseUnfinished(settings.data, dataName);
+    await refuseGivenUp(settings.data, dataName);
+    const pinned = settings.ephemeral ? await this.#renew(settings.data, statusOf) : null;
+    await refuseUnreachable(settings, logger);
+    await refuseItself(settings, logger);
+    return settings.cluster ?? pinned;
+  }
+
+  /** Runs once the directory is locked against other processes. Returns the join options that follow from how it was last used. */
+  async claim(machine: AnyStateMachine, plugins: Plugins, { clock, logger }: Platform): Promise<Claim> {
+    const { data, id, listen, resp, http, peers, join, discover } = this.#settings;
+    await refuseGivenUp(data, settingName(this.#settings, 'data'));
+    if (listen === '') await storeId(data, id);
+    const hasPort = listen !== '' || resp !== null || http !== null;
+    const lastOpen = new LastOpen(data, clock, hasPort || !isKeyspace(machine) ? null : machine);
+    this.lastOpen = lastOpen;
+    this.#closers.push(() => lastOpen.close());
+    const { isOriginal, wasPrivate } = await lastOpen.renew(
+      join.length === 0 &&
+        !usesDiscovery({ discover, plugins }) &&
+        Object.keys(peers).every((peer) => peer === id),
+    );
+    const restored = await RestoreMarker.open(data, logger);
+    if (restored !== null) this.#closers.push(() => restored.close());
+    return {
+      // No peer can reach a node without a peer port, so waiting for peers would protect nothing.
+      leadAloneAtOnce: isOriginal || listen === '',
+      leasesAreOrphaned: wasPrivate && !hasPort,
+      ...(restored === null ? {} : { restored }),
+    };
+  }
+
+  watchDisk({ clock }: Platform): void {
+    const meter = new DiskMeter(this.#settings.data, clock);
+    this.diskMeter = meter;
+    this.#closers.push(async () => meter.close());
+    void meter.start();
+  }
+
+  /**
+   * Moves the data of a removed member aside. If this node is removed while it runs, the directory is marked on close, so that the next
+   * start does the same. Returns the cluster to rejoin, or null.
+   */
+  async #renew(data: string, statusOf: () => GroupStatus | undefined): Promise<string | null> {
+    this.#closers.push(async () => {
+      const status = statusOf();
+      if (status?.removed && status.cluster !== null) await markRemoved(data, status.cluster);
+    });
+    return renewIfRemoved(data);
+  }
+}
