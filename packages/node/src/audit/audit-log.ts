@@ -1,9 +1,10 @@
-import { open, readFile, rename, stat } from 'node:fs/promises';
+import { readFile, stat } from 'node:fs/promises';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { type Clock, type Logger, silentLogger } from '@smalti/core';
-import { nodeClock, retryFileCall, syncFolder } from '@smalti/platform-node';
+import { nodeClock } from '@smalti/platform-node';
 import { NODE_FILES } from '../data-directory/layout.ts';
+import { replaceFile } from '../data-directory/replace-file.ts';
 import { type AuditEntry, type AuditOrder, bounded, entryOf } from './audit-entry.ts';
 
 /** The maximum number of entries. Beyond it, the oldest are dropped. */
@@ -26,7 +27,6 @@ export interface AuditDeps {
  */
 export class AuditLog {
   readonly #file: string;
-  readonly #directory: string;
   readonly #node: string;
   readonly #deps: AuditDeps;
   #entries: readonly AuditEntry[];
@@ -36,7 +36,6 @@ export class AuditLog {
   #isClosed = false;
 
   private constructor(directory: string, node: string, deps: AuditDeps, entries: readonly AuditEntry[]) {
-    this.#directory = directory;
     this.#file = join(directory, NODE_FILES.audit);
     this.#node = node;
     this.#deps = deps;
@@ -89,7 +88,7 @@ export class AuditLog {
     try {
       while (!this.#isSaved) {
         this.#isSaved = true;
-        await this.#replace(this.#entries.map((entry) => `${JSON.stringify(entry)}\n`).join(''));
+        await replaceFile(this.#file, this.#entries.map((entry) => `${JSON.stringify(entry)}\n`).join(''));
         this.#hasWarned = false;
       }
     } catch (error) {
@@ -98,19 +97,6 @@ export class AuditLog {
     } finally {
       this.#saving = null;
     }
-  }
-
-  /** Replaces the file atomically, so a crash leaves either the old or the new content. */
-  async #replace(text: string): Promise<void> {
-    const file = await open(`${this.#file}.new`, 'w', 0o600);
-    try {
-      await file.writeFile(text);
-      await file.sync();
-    } finally {
-      await file.close();
-    }
-    await retryFileCall(() => rename(`${this.#file}.new`, this.#file));
-    await syncFolder(this.#directory);
   }
 
   #failed(error: unknown): void {

@@ -1,4 +1,4 @@
-import { lstat, open, readFile } from 'node:fs/promises';
+import { lstat, readFile, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { SmaltiError } from '@smalti/core';
 import { syncFolder } from '@smalti/platform-node';
@@ -20,13 +20,8 @@ const UNKNOWN: Successor = { cluster: 'unknown', data: 'unknown' };
  */
 export async function giveUp(directory: string, { cluster, data }: Successor): Promise<void> {
   try {
-    const file = await open(join(directory, NODE_FILES.abandoned), 'w', 0o644);
-    try {
-      await file.writeFile(`${JSON.stringify({ cluster, data: resolve(data) })}\n`);
-      await file.sync();
-    } finally {
-      await file.close();
-    }
+    const text = `${JSON.stringify({ cluster, data: resolve(data) })}\n`;
+    await writeFile(join(directory, NODE_FILES.abandoned), text, { mode: 0o644, flush: true });
     await syncFolder(directory);
   } catch (error) {
     const text =

@@ -56,7 +56,7 @@ async function missingIn(path: string): Promise<string[]> {
   return missing;
 }
 
-async function isThere(path: string): Promise<boolean> {
+export async function isThere(path: string): Promise<boolean> {
   return (await stat(path).catch(() => null)) !== null;
 }
 

@@ -1,10 +1,11 @@
 /** Finds the node that a data directory belongs to. */
-import { readFile, rename, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { SmaltiError, type StoreIdentity } from '@smalti/core';
-import { nodePlatform, openDisk, syncFolder } from '@smalti/platform-node';
+import { nodePlatform, openDisk } from '@smalti/platform-node';
 import { findWalOwner } from '@smalti/storage-wal';
 import { NODE_FILES } from './layout.ts';
+import { replaceFile } from './replace-file.ts';
 import { readStoreRecord } from './store-record.ts';
 
 /**
@@ -46,9 +47,7 @@ export async function storeId(data: string, id: string): Promise<void> {
   if ((await storedId(data)) === id) return;
   const file = join(data, NODE_FILES.nodeId);
   try {
-    await writeFile(`${file}.new`, `${id}\n`, { mode: 0o600, flush: true });
-    await rename(`${file}.new`, file);
-    await syncFolder(data);
+    await replaceFile(file, `${id}\n`);
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException;
     const isFull = code === 'ENOSPC' || code === 'EDQUOT';

@@ -1,10 +1,11 @@
 import { readFileSync } from 'node:fs';
-import { rename, rm, writeFile } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { SmaltiError } from '@smalti/core';
-import { retryFileCall, syncFolder } from '@smalti/platform-node';
+import { syncFolder } from '@smalti/platform-node';
 import { KEYSPACE_SIGNATURE } from '../machine/node-machine.ts';
 import { NODE_FILES } from './layout.ts';
+import { cannotWrite, replaceFile } from './replace-file.ts';
 
 /** Returns the signature of the state machine that wrote a data directory. @throws SmaltiError `STORAGE_ACCESS`. */
 export function recordedMachine(data: string): string {
@@ -26,20 +27,12 @@ export async function recordMachine(data: string, signature: string): Promise<vo
   if (recordedMachine(data) === signature) return;
   const path = join(data, NODE_FILES.machineRecord);
   try {
-    if (signature === KEYSPACE_SIGNATURE) await rm(path);
-    else await replaceFile(path, `${signature}\n`);
+    if (signature !== KEYSPACE_SIGNATURE) return await replaceFile(path, `${signature}\n`);
+    await rm(path);
     await syncFolder(data);
   } catch (cause) {
-    const { code } = cause as NodeJS.ErrnoException;
-    const retryable = code === 'ENOSPC' || code === 'EDQUOT';
-    const message = `${path} cannot be written (${code})`;
-    throw new SmaltiError(retryable ? 'STORAGE_FULL' : 'STORAGE_ACCESS', message, { cause, retryable });
+    throw cannotWrite(path, cause);
   }
-}
-
-async function replaceFile(path: string, text: string): Promise<void> {
-  await writeFile(`${path}.new`, text, { mode: 0o600, flush: true });
-  await retryFileCall(() => rename(`${path}.new`, path));
 }
 
 /** Returns the error for a directory or backup that a different state machine wrote. */

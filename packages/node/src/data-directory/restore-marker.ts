@@ -1,9 +1,10 @@
-import { readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Logger, SmaltiError } from '@smalti/core';
-import { retryFileCall, syncFolder } from '@smalti/platform-node';
+import { syncFolder } from '@smalti/platform-node';
 import type { RestoreRecord } from '@smalti/raft';
 import { NODE_FILES } from './layout.ts';
+import { replaceFile } from './replace-file.ts';
 
 type Content = Pick<RestoreRecord, 'cluster' | 'joined'>;
 
@@ -79,11 +80,8 @@ export class RestoreMarker implements RestoreRecord {
   }
 }
 
-async function write(data: string, content: Content): Promise<void> {
-  const file = join(data, NODE_FILES.restored);
-  await writeFile(`${file}.new`, `${JSON.stringify(content)}\n`, { mode: 0o600, flush: true });
-  await retryFileCall(() => rename(`${file}.new`, file));
-  await syncFolder(data);
+function write(data: string, content: Content): Promise<void> {
+  return replaceFile(join(data, NODE_FILES.restored), `${JSON.stringify(content)}\n`);
 }
 
 function parse(text: string): Content | null {

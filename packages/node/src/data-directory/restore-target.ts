@@ -1,8 +1,9 @@
-import { access, mkdir, readdir, rename, rm } from 'node:fs/promises';
+import { mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { SmaltiError } from '@smalti/core';
 import { IDENTITY_FILE } from '@smalti/core/steps';
 import { retryFileCall, syncFolder } from '@smalti/platform-node';
+import { isThere } from './create.ts';
 import { NODE_FOLDERS, NODE_LOCK } from './layout.ts';
 import { contentOf, lockDirectory, type Release } from './lock.ts';
 
@@ -88,9 +89,6 @@ export async function finishRestore(data: string): Promise<void> {
 }
 
 /** Returns true if a restore has begun in the directory, and has not finished. */
-export async function isUnfinished(data: string): Promise<boolean> {
-  return await access(join(data, NODE_FOLDERS.unfinishedRestore)).then(
-    () => true,
-    () => false,
-  );
+export function isUnfinished(data: string): Promise<boolean> {
+  return isThere(join(data, NODE_FOLDERS.unfinishedRestore));
 }

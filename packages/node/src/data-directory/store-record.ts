@@ -1,8 +1,8 @@
-import { open, readFile, rename } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type GroupId, SmaltiError, type StoreIdentity } from '@smalti/core';
-import { retryFileCall, syncFolder } from '@smalti/platform-node';
 import { NODE_FILES } from './layout.ts';
+import { cannotWrite, replaceFile } from './replace-file.ts';
 
 const FORMAT = 1;
 
@@ -46,20 +46,7 @@ export async function readStoreRecord(directory: string): Promise<StoreRecord | 
 /** Replaces the record atomically and durably. @throws SmaltiError `STORAGE_FULL`, `STORAGE_ACCESS`. */
 export async function writeStoreRecord(directory: string, record: StoreRecord): Promise<void> {
   const path = join(directory, NODE_FILES.storeRecord);
-  try {
-    const file = await open(`${path}.new`, 'w', 0o600);
-    try {
-      await file.writeFile(`${JSON.stringify({ format: FORMAT, ...record }, null, 2)}\n`);
-      await file.sync();
-    } finally {
-      await file.close();
-    }
-    await retryFileCall(() => rename(`${path}.new`, path));
-    await syncFolder(directory);
-  } catch (cause) {
-    const { code } = cause as NodeJS.ErrnoException;
-    const retryable = code === 'ENOSPC' || code === 'EDQUOT';
-    const message = `${path} cannot be written (${code})`;
-    throw new SmaltiError(retryable ? 'STORAGE_FULL' : 'STORAGE_ACCESS', message, { cause, retryable });
-  }
+  await replaceFile(path, `${JSON.stringify({ format: FORMAT, ...record }, null, 2)}\n`).catch((cause) => {
+    throw cannotWrite(path, cause);
+  });
 }

@@ -1,6 +1,7 @@
 import type { GroupEvent } from '@smalti/raft';
 import type { AuditEntry } from '../audit/audit-entry.ts';
 import { isKeyspace } from '../machine/node-machine.ts';
+import { ANSWER_TIMEOUT_MS, parseAnswer } from '../peer-queries/answers.ts';
 import { ARCHIVE_REPORT, archiveReport, backupReport } from '../peer-queries/backup-report.ts';
 import { FOLLOWED, followedMembers } from '../peer-queries/member-progress.ts';
 import { PING, RoundTrips } from '../peer-queries/round-trips.ts';
@@ -14,8 +15,6 @@ import { RecentEvents } from './recent-events.ts';
 
 /** How long a view is cached. All viewers share it. */
 const VIEW_CACHE_MS = 950;
-/** How long peers may take to answer, so that a paused peer cannot delay the view. */
-const TIMEOUT_MS = 300;
 const QUESTION = Buffer.from(REPORT);
 const NOTHING = new Uint8Array(0);
 
@@ -94,13 +93,17 @@ export class ClusterOverview implements KvOverview {
   async #make({ group }: Served): Promise<ClusterView> {
     const status = group.status();
     const others = status.bonds.map(async ({ id, incarnation }) => {
-      const answer = await group.questions.ask(id, QUESTION, TIMEOUT_MS);
-      return [`${id}@${incarnation}`, answer === null ? null : read(answer)] as const;
+      const answer = await group.questions.ask(id, QUESTION, ANSWER_TIMEOUT_MS);
+      return [`${id}@${incarnation}`, parseAnswer(answer, isReport) ?? null] as const;
     });
     const reports = new Map(await Promise.all(others));
     reports.set(`${status.id}@${status.incarnation}`, this.#report());
     return clusterView(this.#service, status, reports);
   }
+}
+
+function isReport(report: NodeReport | null): boolean {
+  return typeof report?.id === 'string' && Array.isArray(report.events);
 }
 
 type Reports = ReadonlyMap<string, NodeReport | null>;
@@ -148,14 +151,4 @@ function clusterView(service: NodeService, status: Status, reports: Reports): Cl
     ),
     rehearsal: service.rehearsal?.view ?? null,
   };
-}
-
-/** Parses a report. Returns null if it is not understood, because the peer runs another release or has a bug. */
-function read(answer: Uint8Array): NodeReport | null {
-  try {
-    const report = JSON.parse(Buffer.from(answer).toString()) as NodeReport | null;
-    return typeof report?.id === 'string' && Array.isArray(report.events) ? report : null;
-  } catch {
-    return null;
-  }
 }

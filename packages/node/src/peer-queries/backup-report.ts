@@ -1,12 +1,11 @@
 import type { NodeService } from '../service/node-service.ts';
 import { byName } from '../text/natural-order.ts';
 import type { ArchiveReport, BackupReport } from '../view/view.ts';
+import { ANSWER_TIMEOUT_MS, parseAnswer } from './answers.ts';
 
 /** The request with which a node asks a peer for its {@link ArchiveReport}. */
 export const ARCHIVE_REPORT = 'smalti archive report 1';
 const QUESTION = Buffer.from(ARCHIVE_REPORT);
-/** How long a peer may take to answer. Nodes of release 0.3.0 and older never do. */
-const TIMEOUT_MS = 300;
 /** These limits keep a report within the 64 KiB that an answer to a peer may have. */
 const MAX_TEXT_CHARACTERS = 1_000;
 const MAX_WARNINGS = 5;
@@ -83,7 +82,7 @@ export async function askForBackups(
     peers.map(async ({ id, role }) => ({
       id,
       isVoter: role === 'voter',
-      archive: read(await group.questions.ask(id, QUESTION, TIMEOUT_MS)),
+      archive: parseAnswer(await group.questions.ask(id, QUESTION, ANSWER_TIMEOUT_MS), isReport),
     })),
   );
   const isVoter = members.some(({ id, role }) => id === self && role === 'voter');
@@ -98,15 +97,8 @@ function votersWithoutArchive(nodes: readonly ArchiveOfNode[]): string[] {
   ];
 }
 
-/** Parses a peer's answer. Returns undefined if there is none, or if it is not understood. */
-function read(answer: Uint8Array | null): ArchiveReport | null | undefined {
-  if (answer === null) return undefined;
-  try {
-    const report = JSON.parse(Buffer.from(answer).toString()) as ArchiveReport | null;
-    return report === null || Array.isArray(report.warnings) ? report : undefined;
-  } catch {
-    return undefined;
-  }
+function isReport(report: ArchiveReport | null): boolean {
+  return report === null || Array.isArray(report.warnings);
 }
 
 function shorten(text: string): string {

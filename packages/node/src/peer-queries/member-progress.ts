@@ -1,5 +1,6 @@
 import type { GroupStatus } from '@smalti/raft';
 import type { AnyGroup } from '../machine/node-machine.ts';
+import { ANSWER_TIMEOUT_MS, parseAnswer } from './answers.ts';
 
 type Member = GroupStatus['members'][number];
 /** The fields of a member's status that only the leader knows. */
@@ -8,8 +9,6 @@ type Followed = Pick<Member, 'id' | 'incarnation' | 'heard' | 'heardMs' | 'match
 /** The request with which a node asks its leader for the fields in `Followed`. */
 export const FOLLOWED = 'smalti followed members 1';
 const QUESTION = Buffer.from(FOLLOWED);
-/** How long the leader may take to answer, in milliseconds. */
-const TIMEOUT_MS = 300;
 
 /** Encodes the leader's answer; null if this node is not the leader. */
 export function followedMembers({ role, members }: GroupStatus): Uint8Array | null {
@@ -36,8 +35,9 @@ export async function membersAsLed(
 ): Promise<readonly Member[]> {
   const { role, leader, members } = group.status();
   if (role === 'leader' || leader === null) return members;
-  const answer = await group.questions.ask(leader, QUESTION, TIMEOUT_MS);
-  const followed = answer === null ? [] : read(answer);
+  const answer = await group.questions.ask(leader, QUESTION, ANSWER_TIMEOUT_MS);
+  const isValid = (list: readonly Followed[]) => list.every((each) => typeof each?.heard === 'boolean');
+  const followed = parseAnswer(answer, isValid) ?? [];
   return members.map((member) => {
     const known = followed.find(
       ({ id, incarnation }) => id === member.id && incarnation === member.incarnation,
@@ -47,16 +47,4 @@ export async function membersAsLed(
     // The leader has no `heardMs` for itself.
     return { ...member, heard, heardMs: known.heardMs ?? member.heardMs, match, lag };
   });
-}
-
-/** Parses the leader's answer. Returns an empty list if it is not understood, because the leader runs another release or has a bug. */
-function read(answer: Uint8Array): readonly Followed[] {
-  try {
-    const followed = JSON.parse(Buffer.from(answer).toString()) as readonly Followed[];
-    return Array.isArray(followed) && followed.every((each) => typeof each?.heard === 'boolean')
-      ? followed
-      : [];
-  } catch {
-    return [];
-  }
 }

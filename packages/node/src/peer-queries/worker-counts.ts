@@ -1,11 +1,10 @@
 import { hash } from 'node:crypto';
 import type { KvMachine } from '@smalti/keyspace';
 import type { KvService } from '../service/node-service.ts';
+import { ANSWER_TIMEOUT_MS, parseAnswer } from './answers.ts';
 
 /** The start of the request with which a node asks a peer for its numbers of workers. The digests of the queues follow, separated by spaces. */
 export const WORKERS = 'smalti queue workers 1';
-/** How long a peer may take to answer. Nodes of release 0.3.0 and older never do. */
-const TIMEOUT_MS = 300;
 /** With digests of this length, a request for 2,000 queues stays within the 64 KiB that a peer accepts, however long their names are. */
 const DIGEST_CHARACTERS = 22;
 
@@ -72,10 +71,14 @@ export async function askForWorkers(
   // A member that has been replaced shares its id with its successor, which must not be counted twice.
   const peers = [...new Set(status?.members.map(({ id }) => id))].filter((id) => id !== status?.id);
   const question = Buffer.from(request);
+  const isValid = (counts: readonly number[]) =>
+    counts.length === names.length && counts.every(Number.isSafeInteger);
   const answers = await Promise.all(
-    peers.map(async (id) => read(await group?.questions.ask(id, question, TIMEOUT_MS), names.length)),
+    peers.map(async (id) =>
+      parseAnswer(await group?.questions.ask(id, question, ANSWER_TIMEOUT_MS), isValid),
+    ),
   );
-  const unreported = peers.filter((_, at) => answers[at] === null);
+  const unreported = peers.filter((_, at) => answers[at] === undefined);
   const own = workerCountsOf(machine).answer(request);
   const counts = names.map((name, at) => {
     const sum = answers.reduce((total, answer) => total + (answer?.[at] ?? 0), own[at] ?? 0);
@@ -86,16 +89,4 @@ export async function askForWorkers(
 
 function digestOf(name: string): string {
   return hash('sha256', name, 'base64url').slice(0, DIGEST_CHARACTERS);
-}
-
-/** Parses a peer's answer. Returns null if there is none, or if it is not understood. */
-function read(answer: Uint8Array | null | undefined, length: number): readonly number[] | null {
-  try {
-    const counts: unknown = answer == null ? null : JSON.parse(Buffer.from(answer).toString());
-    return Array.isArray(counts) && counts.length === length && counts.every(Number.isSafeInteger)
-      ? counts
-      : null;
-  } catch {
-    return null;
-  }
 }

@@ -1,7 +1,7 @@
-import { readFileSync } from 'node:fs';
 import { decodeText } from '../text/text-encoding.ts';
+import { readNamedFile } from './flag-values.ts';
 import { SETTINGS } from './schema.ts';
-import { secretLines } from './secret-lines.ts';
+import { GENERATE_SECRET, secretLines } from './secret-lines.ts';
 import { UsageError } from './usage-error.ts';
 
 /** The environment variable that holds the token if no file is given. */
@@ -27,18 +27,7 @@ export function adminToken(
 
 /** @throws UsageError. The message never shows the token. */
 export function readTokenFile(flag: string, file: string): string {
-  return checkToken(flag, file, read(flag, file));
-}
-
-function read(flag: string, file: string): string {
-  try {
-    return decodeText(readFileSync(file));
-  } catch (error) {
-    const reason = (error as NodeJS.ErrnoException).code ?? String(error);
-    const advice =
-      'generate one with: node -p "crypto.randomBytes(32).toString(\'hex\')" > FILE, and copy it to all members';
-    throw new UsageError(flag, file, `cannot be read (${reason}); ${advice}`);
-  }
+  return checkToken(flag, file, decodeText(readNamedFile(flag, file, GENERATE_SECRET)));
 }
 
 /**

@@ -1,10 +1,9 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
 import type { Certificate } from '../network/node-tls.ts';
 import { decodeText } from '../text/text-encoding.ts';
 import * as checks from './checks.ts';
-import { type Flags, take } from './flag-values.ts';
+import { type Flags, readNamedFile, take } from './flag-values.ts';
 import { type SettingsOrigin, settingName } from './schema.ts';
 import type { TlsFiles } from './settings.ts';
 import type { SettingsSource } from './settings-source.ts';
@@ -77,13 +76,8 @@ export function clientTls(flags: Flags): ClientTls | null {
   const file = take<string | null>(flags, 'tls-ca-file', checks.path, null);
   const isAsked = take(flags, 'tls', checks.flag, false) || [flags.http, flags.resp].some(checks.isTlsUrl);
   if (file === null) return isAsked ? { ca: null } : null;
-  let ca: string;
-  try {
-    ca = decodeText(readFileSync(file));
-  } catch (error) {
-    const advice = "give the certificate of the CA that signed the nodes' certificates";
-    throw new UsageError(CA_FLAG, file, `cannot be read (${reasonOf(error)}); ${advice}`);
-  }
+  const advice = "give the certificate of the CA that signed the nodes' certificates";
+  const ca = decodeText(readNamedFile(CA_FLAG, file, advice));
   firstOf(CA_FLAG, file, ca);
   return { ca };
 }

@@ -1,5 +1,5 @@
-import { readFileSync } from 'node:fs';
 import { decodeText } from '../text/text-encoding.ts';
+import { readNamedFile } from './flag-values.ts';
 import { UsageError } from './usage-error.ts';
 
 const MAX_BYTES = 1024 * 1024;
@@ -9,17 +9,7 @@ const MAX_BYTES = 1024 * 1024;
  * @throws UsageError.
  */
 export function readConfig(file: string): Record<string, unknown> {
-  let content: string;
-  try {
-    content = decodeText(readFileSync(file));
-  } catch (error) {
-    const reason = (error as NodeJS.ErrnoException).code ?? String(error);
-    throw new UsageError(
-      '--config',
-      file,
-      `cannot be read (${reason}); give the path of a readable JSON file`,
-    );
-  }
+  const content = decodeText(readNamedFile('--config', file, 'give the path of a readable JSON file'));
   if (content.length > MAX_BYTES) throw new UsageError('--config', file, 'is larger than 1 MiB');
   let value: unknown;
   try {

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import type * as checks from './checks.ts';
 import { UsageError } from './usage-error.ts';
 
@@ -20,5 +21,15 @@ export function checked<T>(where: string, value: unknown, check: checks.Check<T>
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
     throw new UsageError(where, isSecret ? undefined : value, error.message);
+  }
+}
+
+/** Reads the file that a flag names. @throws UsageError with `advice`. */
+export function readNamedFile(flag: string, file: string, advice: string): Uint8Array {
+  try {
+    return readFileSync(file);
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    throw new UsageError(flag, file, `cannot be read (${code ?? message}); ${advice}`);
   }
 }

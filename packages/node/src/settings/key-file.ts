@@ -1,6 +1,6 @@
 import { readFileSync, type Stats, statSync } from 'node:fs';
 import { encodingOf, type TextEncoding } from '../text/text-encoding.ts';
-import { secretLines, withUnescaped } from './secret-lines.ts';
+import { GENERATE_SECRET, secretLines, withUnescaped } from './secret-lines.ts';
 import { UsageError } from './usage-error.ts';
 
 export const MIN_KEY_BYTES = 16;
@@ -38,9 +38,7 @@ export function readKeyFile(file: string): GroupKeys {
   } catch (error) {
     if (error instanceof UsageError) throw error;
     const reason = (error as NodeJS.ErrnoException).code ?? String(error);
-    const advice =
-      'generate one with: node -p "crypto.randomBytes(32).toString(\'hex\')" > FILE, and copy it to all members';
-    throw new UsageError('--key-file', file, `cannot be read (${reason}); ${advice}`);
+    throw new UsageError('--key-file', file, `cannot be read (${reason}); ${GENERATE_SECRET}`);
   }
   // Never re-encode the bytes, because a group may have been bootstrapped with them.
   const bytes = Buffer.from(content, 'latin1');

@@ -1,5 +1,5 @@
-import { readFileSync } from 'node:fs';
 import { decodeText } from '../text/text-encoding.ts';
+import { readNamedFile } from './flag-values.ts';
 import { SETTINGS } from './schema.ts';
 import { secretLines, withUnescaped } from './secret-lines.ts';
 import { UsageError } from './usage-error.ts';
@@ -74,15 +74,6 @@ export function passwordsOfEnvironment(
  * @throws UsageError.
  */
 export function clientPassword(file: string | null): string | null {
-  const passwords = file === null ? passwordsOfEnvironment() : passwordsOf(file, read(file));
-  return passwords[0] ?? null;
-}
-
-function read(file: string): Uint8Array {
-  try {
-    return readFileSync(file);
-  } catch (error) {
-    const reason = (error as NodeJS.ErrnoException).code ?? String(error);
-    throw new UsageError('--password-file', file, `cannot be read (${reason}); ${ADVICE}`);
-  }
+  if (file === null) return passwordsOfEnvironment()[0] ?? null;
+  return passwordsOf(file, readNamedFile('--password-file', file, ADVICE))[0] ?? null;
 }

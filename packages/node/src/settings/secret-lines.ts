@@ -6,6 +6,9 @@
 /** Key files are read as bytes, so a byte order mark and the zero bytes of UTF-16 may precede the `#`. */
 const COMMENT = /^(?:ï»¿|ÿþ|þÿ)?[\s\0]*#/;
 
+export const GENERATE_SECRET =
+  'generate one with: node -p "crypto.randomBytes(32).toString(\'hex\')" > FILE, and copy it to all members';
+
 export interface SecretLines {
   readonly secrets: readonly string[];
   readonly comments: readonly string[];
