@@ -31,8 +31,9 @@ export { KvNode, type NodeEvents } from './runtime/kv-node.ts';
 export type { NodeParts } from './runtime/node-deps.ts';
 export type { LoadProtocols, ProtocolDeps, ProtocolServer, Protocols } from './servers/protocols.ts';
 export type { KvGroup, KvHandle, KvService, KvTracer, NodeService } from './service/node-service.ts';
+export type { ServerLimits } from './settings/schema.ts';
 export { type SettingNames, settingNames } from './settings/schema.ts';
-export type { MemberSettings, NodeSettings, ServerLimits } from './settings/settings.ts';
+export type { MemberSettings, NodeSettings } from './settings/settings.ts';
 export type {
   OpenTelemetryAttributes,
   OpenTelemetryMeter,

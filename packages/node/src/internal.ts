@@ -115,12 +115,13 @@ export { declaredMachine, openMachine } from './settings/machine-setting.ts';
 export { nodeSettings } from './settings/node-settings.ts';
 export { clientPassword } from './settings/passwords.ts';
 export { defaultTextOf, SETTING_ROWS, SETTINGS, type Setting, type SettingKey } from './settings/schema.ts';
-export type {
-  AllSettings,
-  MemberSettings,
-  NodeSettings,
-  ProcessSettings,
-  StartSettings,
+export {
+  type AllSettings,
+  type MemberSettings,
+  type NodeSettings,
+  type ProcessSettings,
+  type StartSettings,
+  settingOf,
 } from './settings/settings.ts';
 export { CONFIG_MODULE, SettingsSource } from './settings/settings-source.ts';
 export { oddWordIn, withoutSecrets } from './settings/typing-hints.ts';

@@ -24,7 +24,7 @@ export const GENERATED: Readonly<Record<string, () => string>> = {
   'setting-names': settingNamesTable,
   timing: () => fieldsOf(`${RAFT}/api/options.ts`, 'Timing', ['name', 'what it is, in milliseconds']),
   'group-limits': () => fieldsOf(`${RAFT}/api/options.ts`, 'Limits', LIMIT),
-  'server-limits': () => fieldsOf(`${NODE}/settings/settings.ts`, 'ServerLimits', LIMIT),
+  'server-limits': () => fieldsOf(`${NODE}/settings/schema.ts`, 'ServerLimits', LIMIT),
   checkpoints: () =>
     optionsOf(`${RAFT}/api/checkpoint-options.ts`, 'CheckpointOptions', [
       'store',

@@ -34,7 +34,7 @@ import { CommandTimes } from '../service/command-times.ts';
 import type { KvRehearsal, KvService, KvTracer, KvTraffic, NodeService } from '../service/node-service.ts';
 import { VERSION } from '../service/version.ts';
 import { settingName } from '../settings/schema.ts';
-import type { AllSettings, MemberSettings } from '../settings/settings.ts';
+import { type AllSettings, attachSettings, type MemberSettings } from '../settings/settings.ts';
 import { CommandTracer } from '../telemetry/command-tracer.ts';
 import type { OpenTelemetryMeter, OpenTelemetryTracer } from '../telemetry/open-telemetry.ts';
 import { openTelemetryApi } from '../telemetry/open-telemetry-api.ts';
@@ -124,6 +124,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     this.#machineHost = new MachineHost(settings);
     this.#shutdown.closers.push(() => this.#machineHost.close());
     this.#settings = settings;
+    attachSettings(this, settings);
     this.#deps = deps;
     this.#directory = new NodeDirectory(settings, this.#shutdown.closers);
     this.plugins = new NodePlugins(deps.plugins, plugins);

@@ -74,6 +74,37 @@ function section<Fields extends Record<string, checks.Check<number>>>(name: stri
   return { check, fields, ts: `Section<'${name}'>` };
 }
 
+/** The limits of a node's Redis and HTTP servers. */
+export interface ServerLimits {
+  /** The maximum number of Redis connections. Further ones receive an error and are closed. Default 10,000. */
+  readonly maxRespConnections: number;
+  /**
+   * The maximum number of unanswered commands on one Redis connection. At the limit, the server stops reading from the connection.
+   * Default 1,024, and never more than `maxHandlePending`.
+   */
+  readonly maxOutstanding: number;
+  /**
+   * The maximum size of one Redis connection's unanswered commands and their replies, in bytes. At the limit, the server stops reading
+   * from the connection. Default 8 MiB.
+   */
+  readonly maxOutstandingBytes: number;
+  /**
+   * The maximum number of HTTP connections. The same limit applies separately to clients' WebSockets. Further connections receive 503
+   * and are closed. Default 10,000.
+   */
+  readonly maxHttpConnections: number;
+  /**
+   * The maximum memory of all Redis connections together, in bytes. Beyond this limit, the connection that uses the most memory is
+   * closed. Default: an eighth of the Node.js heap.
+   */
+  readonly maxClientBytes?: number;
+  /**
+   * How much the tickets of one subject may use of the connections, subscriptions, calls and time that a node gives to all ticket holders,
+   * in percent. Default 50.
+   */
+  readonly ticketSharePercent?: number;
+}
+
 /** The fields of `limits` that bound the Redis and HTTP servers. The others bound the group. */
 export const SERVER_LIMITS = {
   maxRespConnections: count(1_000_000),
@@ -82,7 +113,7 @@ export const SERVER_LIMITS = {
   maxHttpConnections: count(1_000_000),
   maxClientBytes: bytes(KIB),
   ticketSharePercent: count(100),
-};
+} satisfies Record<keyof ServerLimits, unknown>;
 
 export const SETTINGS = {
   id: {

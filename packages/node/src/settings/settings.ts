@@ -1,9 +1,15 @@
 import type { GroupId, Preference } from '@smalti/core';
-import type { AutopilotOptions, CheckpointOptions, Limits, PagingOptions, Timing } from '@smalti/raft';
+import type { AutopilotOptions, CheckpointOptions, Limits, Timing } from '@smalti/raft';
 import type { MachineFactory, MachineOpener } from '../machine/node-machine.ts';
 import type { Plugins } from '../plugins/kinds.ts';
 import type { LogLevel } from './checks.ts';
-import type { SettingsOrigin, SettingValues } from './schema.ts';
+import {
+  SETTINGS,
+  type ServerLimits,
+  type Setting,
+  type SettingsOrigin,
+  type SettingValues,
+} from './schema.ts';
 
 /** When checkpoints are taken, and how fast they are written. */
 export type CheckpointSettings = Omit<CheckpointOptions, 'store' | 'format' | 'saver' | 'paging'> & {
@@ -26,10 +32,22 @@ export interface TlsFiles {
 /** How a node catches up: with the cheaper strategy, or with the named strategy whenever possible. */
 export type SyncChoice = 'auto' | 'replay' | 'snapshot';
 
-/** `MemberSettings` plus every other setting of the schema, under its schema key. Code that reads a newly added setting takes this type. */
+/** `MemberSettings` plus every other row of `SETTINGS`, under its key. The code of this package takes this type. */
 export type AllSettings = MemberSettings & Partial<Omit<SettingValues, keyof MemberSettings>>;
 
-/** The validated settings of a member, whether it runs as a standalone process or is embedded in a program. */
+const settingsOfServices = new WeakMap<object, Partial<Record<keyof AllSettings, unknown>>>();
+
+/** Makes the settings readable through a service, without a public field that would show their secrets. */
+export function attachSettings(service: object, settings: Partial<Record<keyof AllSettings, unknown>>): void {
+  settingsOfServices.set(service, settings);
+}
+
+/** Returns a setting of the node behind a `NodeService`, or else the default in its row. */
+export function settingOf<Key extends keyof SettingValues>(service: object, key: Key): SettingValues[Key] {
+  return (settingsOfServices.get(service)?.[key] ?? (SETTINGS[key] as Setting).default) as SettingValues[Key];
+}
+
+/** The validated settings of a member, whether it is a standalone process or embedded in a program. A new setting needs no field here. */
 export interface MemberSettings extends SettingsOrigin {
   /**
    * The initial members of a new group. After bootstrap, these are only addresses to dial. Empty for a node that joins, and for a node
@@ -90,8 +108,6 @@ export interface MemberSettings extends SettingsOrigin {
   /** The master names that `SENTINEL MASTERS` lists. Default: `mymaster`. */
   readonly sentinelNames?: readonly string[];
   readonly checkpoints: CheckpointSettings;
-  /** Null or absent if the whole state is in memory. */
-  readonly paging?: PagingOptions | null | undefined;
   readonly sync: SyncChoice;
   readonly plugins?: Plugins;
   /** Creates the node's state machine; absent if the node runs the keyspace. */
@@ -109,37 +125,6 @@ export interface NodeSettings extends MemberSettings {
 
 /** The settings of `smalti node`. A node with a custom machine has no Redis address. */
 export type ProcessSettings = Omit<NodeSettings, 'resp'> & Pick<MemberSettings, 'resp'>;
-
-/** The limits of a node's Redis and HTTP servers. */
-export interface ServerLimits {
-  /** The maximum number of Redis connections. Further ones receive an error and are closed. Default 10,000. */
-  readonly maxRespConnections: number;
-  /**
-   * The maximum number of unanswered commands on one Redis connection. At the limit, the server stops reading from the connection.
-   * Default 1,024, and never more than `maxHandlePending`.
-   */
-  readonly maxOutstanding: number;
-  /**
-   * The maximum size of one Redis connection's unanswered commands and their replies, in bytes. At the limit, the server stops reading
-   * from the connection. Default 8 MiB.
-   */
-  readonly maxOutstandingBytes: number;
-  /**
-   * The maximum number of HTTP connections. The same limit applies separately to clients' WebSockets. Further connections receive 503
-   * and are closed. Default 10,000.
-   */
-  readonly maxHttpConnections: number;
-  /**
-   * The maximum memory of all Redis connections together, in bytes. Beyond this limit, the connection that uses the most memory is
-   * closed. Default: an eighth of the Node.js heap.
-   */
-  readonly maxClientBytes?: number;
-  /**
-   * How much the tickets of one subject may use of the connections, subscriptions, calls and time that a node gives to all ticket holders,
-   * in percent. Default 50.
-   */
-  readonly ticketSharePercent?: number;
-}
 
 /** The validated settings of `smalti start`, which runs a cluster on this machine. */
 export interface StartSettings {

@@ -3,6 +3,7 @@ import {
   isLoopback,
   isWildcard,
   type KvService,
+  settingOf,
   splitAddress,
 } from '@smalti/node/internal';
 import type { ClientLink, ConnectionState } from './connection-state.ts';
@@ -10,8 +11,6 @@ import type { ClientLink, ConnectionState } from './connection-state.ts';
 type Link = Pick<ClientLink, 'localAddress'>;
 type Client = Pick<ConnectionState, 'link' | 'subscriptions' | 'hasEnded'>;
 
-/** The name in Redis's examples, and the default of many clients. */
-const DEFAULT_NAMES = ['mymaster'];
 /** Events are published for this many of the names that clients have asked for last, besides the configured ones. */
 const MAX_ASKED_NAMES = 32;
 const SWITCH_CHANNEL = '+switch-master';
@@ -66,7 +65,7 @@ export class Sentinel {
 
   /** The names under which `SENTINEL MASTERS` lists the cluster. */
   get names(): readonly string[] {
-    return this.#service.sentinelNames ?? DEFAULT_NAMES;
+    return this.#service.sentinelNames ?? settingOf(this.#service, 'sentinelNames');
   }
 
   /**
