@@ -7,7 +7,6 @@ export type { AuditOrder } from './audit/audit-entry.ts';
 export { auditMade } from './audit/audit-log.ts';
 export { giveUp, type Successor, successorOf } from './data-directory/abandoned-marker.ts';
 export { checkDirectory, makeDirectory } from './data-directory/create.ts';
-export { findOwner, storeId } from './data-directory/directory-owner.ts';
 export { DirectoryStores, OtherStore, refuseHeld } from './data-directory/directory-stores.ts';
 export { divergedFiles, divergenceAlarm } from './data-directory/diverged-states.ts';
 export {
@@ -23,6 +22,7 @@ export {
 } from './data-directory/layout.ts';
 export { contentOf, lockDirectory, type Release } from './data-directory/lock.ts';
 export { otherMachine, recordedMachine, recordMachine } from './data-directory/machine-record.ts';
+export { findOwner, storeId } from './data-directory/owner.ts';
 export { RestoreMarker } from './data-directory/restore-marker.ts';
 export {
   beginRestore,
@@ -53,12 +53,10 @@ export { processHeap } from './memory/heap.ts';
 export { allMetrics, keptDistributions } from './metrics/all-metrics.ts';
 export { measure, NodeMetrics } from './metrics/node-metrics.ts';
 export { Recorder } from './metrics/recorder.ts';
-export { Access } from './network/access.ts';
 export { isLoopback, splitAddress } from './network/address.ts';
 export { boundAddress, listenOn } from './network/listen.ts';
 export { NodeTls } from './network/node-tls.ts';
 export { isWildcard, unreachable } from './network/reachability.ts';
-export { areSameSecret, digestOfSecret } from './network/secrets.ts';
 export { ClusterOverview } from './overview/cluster-overview.ts';
 export {
   ARCHIVE_REPORT,
@@ -75,14 +73,16 @@ export type { Plugins } from './plugins/kinds.ts';
 export { NodePlugins, type PluginStatus } from './plugins/node-plugins.ts';
 export { broadcastEvents } from './runtime/broadcast-events.ts';
 export { KvNode, type NodeEvents } from './runtime/kv-node.ts';
+export { NO_KEY, PORTLESS_ID, PORTLESS_KEY } from './runtime/no-peer-port.ts';
 export type { NodeParts } from './runtime/node-deps.ts';
 export { type GroupNaming, groupsNamed, groupsOf } from './runtime/open-node.ts';
-export { NO_KEY, PORTLESS_ID, PORTLESS_KEY } from './runtime/portless.ts';
 export { type StartStage, startStage } from './runtime/readiness.ts';
 export { servedCheckpoints } from './runtime/served-checkpoints.ts';
 export { WatchedLeases } from './runtime/watched-leases.ts';
 export { serveSchedules } from './schedules/schedule-service.ts';
+export { Access } from './servers/access.ts';
 export type { ProtocolDeps, ProtocolServer, Protocols, ServedSettings } from './servers/protocols.ts';
+export { areSameSecret, digestOfSecret } from './servers/secrets.ts';
 export type { ArchiveStatus } from './service/archive-status.ts';
 export { CALL_ERROR_CODES } from './service/call-error-codes.ts';
 export { catchUpHint } from './service/catch-up-hint.ts';
@@ -124,14 +124,13 @@ export {
   settingOf,
 } from './settings/settings.ts';
 export { CONFIG_MODULE, SettingsSource } from './settings/settings-source.ts';
+export { showCommand } from './settings/shell-quoting.ts';
+export { decodeText } from './settings/text-encoding.ts';
 export { oddWordIn, withoutSecrets } from './settings/typing-hints.ts';
 export { UsageError } from './settings/usage-error.ts';
 export { CommandTracer } from './telemetry/command-tracer.ts';
 export { openTelemetryOfProcess } from './telemetry/open-telemetry-api.ts';
 export { reportMetrics } from './telemetry/report-metrics.ts';
-export { byName } from './text/natural-order.ts';
-export { showCommand } from './text/shell-quoting.ts';
-export { decodeText } from './text/text-encoding.ts';
 export { checkGrants, GRANTS } from './tickets/grants.ts';
 export { DEFAULT_TICKET_TTL_MS, signTicket, ticketTtl } from './tickets/issue-ticket.ts';
 export { JwtValidator } from './tickets/jwt-validator.ts';
@@ -149,6 +148,7 @@ export {
 } from './topics/subscribers.ts';
 export { brokerOf, refuseName, TopicBroker } from './topics/topic-broker.ts';
 export { typedTopics } from './topics/typed-topics.ts';
+export { byName } from './view/natural-order.ts';
 export type {
   ArchiveReport,
   BackupReport,

@@ -5,7 +5,7 @@ import { backoffMs, type CheckpointArchive, type Timer } from '@smalti/core';
 import type { Platform } from '@smalti/raft';
 import type { KvEarlierBackups } from '../service/node-service.ts';
 import type { AllSettings } from '../settings/settings.ts';
-import { showCommand } from '../text/shell-quoting.ts';
+import { showCommand } from '../settings/shell-quoting.ts';
 import { isS3Url, openArchive } from './open-archive.ts';
 
 /** The delay before a failed listing is repeated starts at the minimum, and doubles up to the maximum. */

@@ -1,6 +1,6 @@
-import type { DefaultId } from '../data-directory/directory-owner.ts';
+import type { DefaultId } from '../data-directory/owner.ts';
 import { isWildcard } from '../network/reachability.ts';
-import { NO_KEY, PORTLESS_ID } from '../runtime/portless.ts';
+import { NO_KEY, PORTLESS_ID } from '../runtime/no-peer-port.ts';
 import { type GroupKeys, keysIn } from '../settings/key-file.ts';
 import { commonSettings, hostId, usesDiscovery } from '../settings/node-settings.ts';
 import type { MemberSettings } from '../settings/settings.ts';

@@ -1,7 +1,7 @@
 import { type AnyStateMachine, SmaltiError } from '@smalti/core';
 import type { KvMachine } from '@smalti/keyspace';
 import { toLogger } from '@smalti/platform-node';
-import { defaultIdIn, storedId } from '../data-directory/directory-owner.ts';
+import { defaultIdIn, storedId } from '../data-directory/owner.ts';
 import type { CallsTo } from '../gateway/typed-calls.ts';
 import { type AnyGroup, type GroupOf, isKeyspace } from '../machine/node-machine.ts';
 import { KvNode } from '../runtime/kv-node.ts';

@@ -7,7 +7,7 @@ import { FOLLOWED, followedMembers } from '../peer-queries/member-progress.ts';
 import { PING, RoundTrips } from '../peer-queries/round-trips.ts';
 import { WORKERS, workerCountsOf } from '../peer-queries/worker-counts.ts';
 import type { KvGroup, KvOverview, NodeService } from '../service/node-service.ts';
-import { byName } from '../text/natural-order.ts';
+import { byName } from '../view/natural-order.ts';
 import { type ClusterView, type MemberView, type NodeReport, REPORT } from '../view/view.ts';
 import { orderInWords } from './event-descriptions.ts';
 import { nodeReport } from './node-report.ts';

@@ -1,6 +1,6 @@
 import type { GroupEvent } from '@smalti/raft';
 import type { AuditEntry } from '../audit/audit-entry.ts';
-import { byName } from '../text/natural-order.ts';
+import { byName } from '../view/natural-order.ts';
 import type { EventReport } from '../view/view.ts';
 
 type Words = Omit<EventReport, 'time'>;

@@ -1,5 +1,5 @@
 import type { NodeService } from '../service/node-service.ts';
-import { byName } from '../text/natural-order.ts';
+import { byName } from '../view/natural-order.ts';
 import type { ArchiveReport, BackupReport } from '../view/view.ts';
 import { ANSWER_TIMEOUT_MS, parseAnswer } from './answers.ts';
 

@@ -11,7 +11,7 @@ import { autopilot, type CheckpointOptions, type JoinOptions, type Order } from 
 import type { NodePlugins } from '../plugins/node-plugins.ts';
 import type { AllSettings } from '../settings/settings.ts';
 import { Ticket } from '../tickets/ticket.ts';
-import { NO_ADDRESS } from './portless.ts';
+import { NO_ADDRESS } from './no-peer-port.ts';
 import { BUILT_IN_SIGNATURE, strategies } from './sync-strategies.ts';
 
 /**

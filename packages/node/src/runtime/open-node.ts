@@ -22,8 +22,8 @@ import { closeRefused, type NodePlugins } from '../plugins/node-plugins.ts';
 import { MIN_KEY_BYTES } from '../settings/key-file.ts';
 import { type SettingsOrigin, settingName } from '../settings/schema.ts';
 import type { AllSettings } from '../settings/settings.ts';
+import { noTransport, PORTLESS_KEY } from './no-peer-port.ts';
 import type { NodeParts } from './node-deps.ts';
-import { noTransport, PORTLESS_KEY } from './portless.ts';
 import { BUILT_IN_SIGNATURE } from './sync-strategies.ts';
 
 /** The log of a node without a peer port starts small, because tests and development create many directories and write little. */

@@ -1,6 +1,5 @@
 import { type Logger, SmaltiError, type TicketValidator } from '@smalti/core';
 import { nodeClock } from '@smalti/platform-node';
-import { Access } from '../network/access.ts';
 import { isLoopback } from '../network/address.ts';
 import { NodeTls } from '../network/node-tls.ts';
 import type { KvTraffic } from '../service/node-service.ts';
@@ -11,10 +10,11 @@ import { requireTicketClaims } from '../settings/node-settings.ts';
 import { passwordsOf } from '../settings/passwords.ts';
 import { type SettingsOrigin, settingName } from '../settings/schema.ts';
 import type { AllSettings } from '../settings/settings.ts';
+import { decodeText } from '../settings/text-encoding.ts';
 import { UsageError } from '../settings/usage-error.ts';
-import { decodeText } from '../text/text-encoding.ts';
 import { JwtValidator } from '../tickets/jwt-validator.ts';
 import { RemoteKeySet } from '../tickets/remote-key-set.ts';
+import { Access } from './access.ts';
 import type { LoadProtocols, ProtocolServer, ServedSettings } from './protocols.ts';
 import { LiveFiles } from './reloaded-files.ts';
 

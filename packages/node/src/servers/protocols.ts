@@ -1,9 +1,9 @@
 import type { Logger } from '@smalti/core';
 import type { ScriptEngine } from '@smalti/keyspace';
-import type { Access } from '../network/access.ts';
 import type { NodeTls } from '../network/node-tls.ts';
 import type { KvService, NodeService, ServerCounts } from '../service/node-service.ts';
 import type { AllSettings } from '../settings/settings.ts';
+import type { Access } from './access.ts';
 
 /** The settings that protocol servers read: addresses, credentials and limits. */
 export type ServedSettings = Pick<

@@ -1,7 +1,7 @@
-import { decodeText } from '../text/text-encoding.ts';
 import { readNamedFile } from './flag-values.ts';
 import { SETTINGS } from './schema.ts';
 import { GENERATE_SECRET, secretLines } from './secret-lines.ts';
+import { decodeText } from './text-encoding.ts';
 import { UsageError } from './usage-error.ts';
 
 /** The environment variable that holds the token if no file is given. */

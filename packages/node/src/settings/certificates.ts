@@ -1,12 +1,12 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
 import type { Certificate } from '../network/node-tls.ts';
-import { decodeText } from '../text/text-encoding.ts';
 import * as checks from './checks.ts';
 import { type Flags, readNamedFile, take } from './flag-values.ts';
 import { type SettingsOrigin, settingName } from './schema.ts';
 import type { TlsFiles } from './settings.ts';
 import type { SettingsSource } from './settings-source.ts';
+import { decodeText } from './text-encoding.ts';
 import { UsageError } from './usage-error.ts';
 
 const CA_FLAG = '--tls-ca-file';

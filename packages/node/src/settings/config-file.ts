@@ -1,5 +1,5 @@
-import { decodeText } from '../text/text-encoding.ts';
 import { readNamedFile } from './flag-values.ts';
+import { decodeText } from './text-encoding.ts';
 import { UsageError } from './usage-error.ts';
 
 const MAX_BYTES = 1024 * 1024;

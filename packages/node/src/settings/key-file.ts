@@ -1,6 +1,6 @@
 import { readFileSync, type Stats, statSync } from 'node:fs';
-import { encodingOf, type TextEncoding } from '../text/text-encoding.ts';
 import { GENERATE_SECRET, secretLines, withUnescaped } from './secret-lines.ts';
+import { encodingOf, type TextEncoding } from './text-encoding.ts';
 import { UsageError } from './usage-error.ts';
 
 export const MIN_KEY_BYTES = 16;

@@ -1,7 +1,7 @@
 /** Turns the values of the schema into the settings of a node, and applies the rules that involve more than one setting. */
 import { hostname } from 'node:os';
 import { findTimingConflict } from '@smalti/raft';
-import { defaultIdIn } from '../data-directory/directory-owner.ts';
+import { defaultIdIn } from '../data-directory/owner.ts';
 import { checkToken, readTokenFile } from './admin-token.ts';
 import { tlsFiles } from './certificates.ts';
 import { isTlsUrl } from './checks.ts';

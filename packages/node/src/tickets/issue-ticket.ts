@@ -2,8 +2,8 @@
 import type { OptionNames, TicketClaims, TicketGrants } from '@smalti/core';
 import * as checks from '../settings/checks.ts';
 import { checked } from '../settings/flag-values.ts';
+import { decodeText } from '../settings/text-encoding.ts';
 import { UsageError } from '../settings/usage-error.ts';
-import { decodeText } from '../text/text-encoding.ts';
 import { checkGrants } from './grants.ts';
 import { GRANTS_CLAIM } from './jwt-validator.ts';
 import { MAX_TICKET_LENGTH } from './ticket.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Access } from '../../src/network/access.ts';
+import { Access } from '../../src/servers/access.ts';
 import { exposureOf } from '../../src/servers/node-servers.ts';
 
 const port = (flag: string, boundTo: string) => ({ flag, given: `${boundTo}:1`, boundTo });

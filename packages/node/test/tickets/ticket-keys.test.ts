@@ -1,6 +1,6 @@
 import { createHash, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
-import { decodeText } from '../../src/text/text-encoding.ts';
+import { decodeText } from '../../src/settings/text-encoding.ts';
 import { signingKeyIn, verificationKeysIn } from '../../src/tickets/ticket-keys.ts';
 
 const rsa = generateKeyPairSync('rsa', { modulusLength: 2_048 });

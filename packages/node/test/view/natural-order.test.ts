@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { byName } from '../../src/text/natural-order.ts';
+import { byName } from '../../src/view/natural-order.ts';
 
 describe('the order of names', () => {
   it('is the natural sort order', () => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { Access } from '../../src/network/access.ts';
 import { isLoopback } from '../../src/network/address.ts';
+import { Access } from '../../src/servers/access.ts';
 
 describe('protected mode', () => {
   it.each([

@@ -5,7 +5,7 @@ import { silentLogger, toIncarnation, toPeerId } from '@smalti/core';
 import { nodePlatform, openDisk } from '@smalti/platform-node';
 import { openWal } from '@smalti/storage-wal';
 import { expect, it, onTestFinished } from 'vitest';
-import { defaultIdIn } from '../../src/data-directory/directory-owner.ts';
+import { defaultIdIn } from '../../src/data-directory/owner.ts';
 import { writeStoreRecord } from '../../src/data-directory/store-record.ts';
 import { memberSettings } from '../../src/embedded/member-options.ts';
 import { hostId, nodeSettings } from '../../src/settings/node-settings.ts';

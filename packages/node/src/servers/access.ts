@@ -1,5 +1,5 @@
 import type { TicketValidator } from '@smalti/core';
-import { isLoopback } from './address.ts';
+import { isLoopback } from '../network/address.ts';
 import { areSameSecret, digestOfSecret, type SecretDigest } from './secrets.ts';
 
 /**
