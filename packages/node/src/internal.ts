@@ -1,6 +1,6 @@
 /** Shared with `@smalti/server` and `@smalti/cli`. These exports are not a public API and may change in any release. */
 
-export { ArchiveMemory } from './archive/archive-record.ts';
+export { ArchiveMemory } from './archive/archive-memory.ts';
 export { Archiver, type ArchiverDeps } from './archive/archiver.ts';
 export { isS3Url, openArchive } from './archive/open-archive.ts';
 export type { AuditOrder } from './audit/audit-entry.ts';
@@ -112,16 +112,15 @@ export { checkEnvironment, type Environment } from './settings/environment.ts';
 export { checked, type Flags, take } from './settings/flag-values.ts';
 export { type GroupKeys, readKeyFile } from './settings/key-file.ts';
 export { declaredMachine, openMachine } from './settings/machine-setting.ts';
-export { nodeSettings } from './settings/node-settings.ts';
+export { nodeSettings, settingOf } from './settings/node-settings.ts';
 export { clientPassword } from './settings/passwords.ts';
 export { defaultTextOf, SETTING_ROWS, SETTINGS, type Setting, type SettingKey } from './settings/schema.ts';
-export {
-  type AllSettings,
-  type MemberSettings,
-  type NodeSettings,
-  type ProcessSettings,
-  type StartSettings,
-  settingOf,
+export type {
+  AllSettings,
+  MemberSettings,
+  NodeSettings,
+  ProcessSettings,
+  StartSettings,
 } from './settings/settings.ts';
 export { CONFIG_MODULE, SettingsSource } from './settings/settings-source.ts';
 export { showCommand } from './settings/shell-quoting.ts';

@@ -12,7 +12,7 @@ import type { AnyGroup } from '../machine/node-machine.ts';
 import type { ArchiveStatus } from '../service/archive-status.ts';
 import type { KvCheckpoints } from '../service/kv-checkpoints.ts';
 import { type ArchiveCalendar, archiveCalendar, type CalendarDeps } from './archive-calendar.ts';
-import type { ArchiveMemory } from './archive-record.ts';
+import type { ArchiveMemory } from './archive-memory.ts';
 import { LogArchiver, type LogArchiverDeps } from './log-archiver.ts';
 
 /**

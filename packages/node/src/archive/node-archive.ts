@@ -15,7 +15,7 @@ import type { KvCheckpoints } from '../service/kv-checkpoints.ts';
 import { settingName } from '../settings/schema.ts';
 import type { AllSettings } from '../settings/settings.ts';
 import { UsageError } from '../settings/usage-error.ts';
-import { ArchiveMemory } from './archive-record.ts';
+import { ArchiveMemory } from './archive-memory.ts';
 import { Archiver, NOT_LEADING } from './archiver.ts';
 import { openArchive, withLoggedWarnings } from './open-archive.ts';
 

@@ -18,12 +18,8 @@ export async function checkDirectory(directory: string, setting = '--data'): Pro
     const { code } = error as NodeJS.ErrnoException;
     // `ENOTDIR` means that a file stands in place of one of the parent directories.
     if (code === 'ENOENT' || code === 'ENOTDIR') return await checkParent(path, setting);
-    throw denied(
-      setting,
-      path,
-      `is not readable and writable (${code}); fix its permissions, or choose another path`,
-      error,
-    );
+    const rule = `is not readable and writable (${code}); fix its permissions, or choose another path`;
+    throw denied(setting, path, rule, error);
   }
 }
 

@@ -248,13 +248,8 @@ export class DirectoryStores {
   async #lockOriginal(directory: string): Promise<void> {
     const error = await this.#holdLock(await openDisk(directory, this.#access));
     if (error?.code !== 'locked') return;
-    throw new SmaltiError(
-      'STORAGE_LOCKED',
-      `${directory} is in use (${error.message}); stop that process first`,
-      {
-        details: { directory },
-      },
-    );
+    const message = `${directory} is in use (${error.message}); stop that process first`;
+    throw new SmaltiError('STORAGE_LOCKED', message, { details: { directory } });
   }
 }
 

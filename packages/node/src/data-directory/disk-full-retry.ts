@@ -23,11 +23,8 @@ export async function whenRoom<T>(
       if (tries === 0)
         logger.warn(`startup is waiting for free disk space: ${error.message}`, { code: error.code });
       await pause(clock, signal);
-      if (signal?.aborted === true)
-        throw new SmaltiError(
-          'ABORTED',
-          `startup was aborted while waiting for free disk space: ${error.message}`,
-        );
+      const text = `startup was aborted while waiting for free disk space: ${error.message}`;
+      if (signal?.aborted) throw new SmaltiError('ABORTED', text);
     }
   }
 }

@@ -116,13 +116,8 @@ export class DivergedStates implements DivergedStateSaver {
     } catch (error) {
       await file.truncate(0);
       if (!(error instanceof SmaltiError && error.code === 'STORAGE_CORRUPT')) throw error;
-      this.#ports.logger.error(
-        `the diverged state at entry ${manifest.anchor.index} is lost: its checkpoint is corrupt`,
-        {
-          code: error.code,
-          ...error.details,
-        },
-      );
+      const text = `the diverged state at entry ${manifest.anchor.index} is lost: its checkpoint is corrupt`;
+      this.#ports.logger.error(text, { code: error.code, ...error.details });
       return false;
     } finally {
       await file.close();

@@ -18,7 +18,7 @@ export const NODE_FILES = {
   lastStart: 'last-open',
   /** The audit log has one JSON entry per line, oldest first. */
   audit: 'audit.jsonl',
-  archiveRecord: 'archive.json',
+  archiveMemory: 'archive.json',
   /** `smalti restore` and `smalti recover` leave this file: `{"cluster":"ID","joined":["n2"]}`. */
   restored: 'restored',
   /** Marks the directory of a removed member, and holds the cluster id. */

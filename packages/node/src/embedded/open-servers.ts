@@ -7,8 +7,8 @@ import { OnlineTracker } from '../runtime/online-tracker.ts';
 import { NodeServers } from '../servers/node-servers.ts';
 import type { KvGroup, KvService, KvTraffic } from '../service/node-service.ts';
 import { VERSION } from '../service/version.ts';
+import { serviceSettings } from '../settings/node-settings.ts';
 import { SETTINGS } from '../settings/schema.ts';
-import { attachSettings } from '../settings/settings.ts';
 import { SettingsSource } from '../settings/settings-source.ts';
 import type { ServerOptions } from './generated/options.ts';
 import { optionSettings } from './member-options.ts';
@@ -48,7 +48,7 @@ export async function openServers(
   const settings = optionSettings(source, given);
   const logger = toLogger(given.logger);
   const service = new HeldService(held);
-  attachSettings(service, settings);
+  serviceSettings.set(service, settings);
   try {
     const servers = await NodeServers.open(service, settings, logger, deps.loadProtocols);
     const { resp: redis, http } = servers;

@@ -46,24 +46,20 @@ function ofStatus(
   return gaugeOfGroup(name, unit, help, ({ status }) => (status === null ? null : read(status)), labels);
 }
 
+const boundsByName = new Map<string, readonly number[]>();
+/** The bucket bounds of each histogram, by the name that the node's components report it under. */
+export const keptDistributions: ReadonlyMap<string, readonly number[]> = boundsByName;
+
 /** Declares a histogram of the durations that the node's components report to their meter under the name `recordedAs`. */
 function histogram(
   name: string,
   help: string,
   recordedAs: string,
   bounds: readonly number[],
-): HistogramMetric & { readonly recordedAs: string } {
+): HistogramMetric {
+  boundsByName.set(recordedAs, bounds);
   const read: HistogramMetric['read'] = (from) => from.told.distribution(recordedAs);
-  return {
-    kind: 'histogram',
-    name: `smalti.${name}`,
-    unit: 's',
-    help,
-    bounds,
-    isOfGroup: false,
-    read,
-    recordedAs,
-  };
+  return { kind: 'histogram', name: `smalti.${name}`, unit: 's', help, bounds, isOfGroup: false, read };
 }
 
 const MEMBER = { member: 'the id of the member' };
@@ -79,35 +75,6 @@ export const workersMetric: NumberMetric = gauge(
   (from) => perQueue(from, ({ name }) => workOf(from)?.workers?.counts.get(name) ?? null, add),
   QUEUE_OR_OTHER,
 );
-
-const HISTOGRAMS = [
-  histogram(
-    'command.duration',
-    'Latency of commands sent through this node, from the call until they were applied here.',
-    'group.command_ms',
-    CALL_BOUNDS,
-  ),
-  histogram('read.duration', 'Latency of linearizable reads on this node.', 'group.read_ms', CALL_BOUNDS),
-  histogram(
-    'disk.sync.duration',
-    'Time to write and fsync one batch of log entries.',
-    'wal.sync_ms',
-    SYNC_BOUNDS,
-  ),
-  histogram(
-    'checkpoint.duration',
-    'Time from capturing the state until its checkpoint was durable on this node.',
-    'checkpoint.cut_ms',
-    CUT_BOUNDS,
-  ),
-] as const;
-
-/** The bucket bounds of each recorded distribution, by the name that the node's components report it under. */
-export const keptDistributions: ReadonlyMap<string, readonly number[]> = new Map(
-  HISTOGRAMS.map(({ recordedAs, bounds }) => [recordedAs, bounds]),
-);
-
-const [commandDuration, readDuration, syncDuration, checkpointDuration] = HISTOGRAMS;
 
 /** The metrics of a node, grouped by topic. */
 export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
@@ -209,7 +176,12 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
     ofStatus('state.age', 's', "An upper bound on the staleness of this node's state.", ({ ageMs }) =>
       seconds(ageMs),
     ),
-    syncDuration,
+    histogram(
+      'disk.sync.duration',
+      'Time to write and fsync one batch of log entries.',
+      'wal.sync_ms',
+      SYNC_BOUNDS,
+    ),
     counter('disk.written', 'By', 'Bytes written to the log.', (from) => from.told.total('wal.bytes')),
     gauge('disk.used', 'By', 'The size of the data directory.', ({ service }) => service.disk?.used ?? null),
     gauge(
@@ -249,7 +221,12 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
           '`applied`; `rejected` by the state machine; `not-applied`, so safe to retry; `unknown`: may have been applied; `failed` in another way',
       },
     ),
-    commandDuration,
+    histogram(
+      'command.duration',
+      'Latency of commands sent through this node, from the call until they were applied here.',
+      'group.command_ms',
+      CALL_BOUNDS,
+    ),
     counter(
       'reads',
       '{read}',
@@ -264,7 +241,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       },
       { outcome: '`answered` or `failed`' },
     ),
-    readDuration,
+    histogram('read.duration', 'Latency of linearizable reads on this node.', 'group.read_ms', CALL_BOUNDS),
     counter(
       'errors',
       '{error}',
@@ -378,7 +355,12 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       'Chunks that a node with paging read from disk, because they were not cached.',
       ({ status }) => status?.checkpoints?.paging?.coldReads ?? null,
     ),
-    checkpointDuration,
+    histogram(
+      'checkpoint.duration',
+      'Time from capturing the state until its checkpoint was durable on this node.',
+      'checkpoint.cut_ms',
+      CUT_BOUNDS,
+    ),
     counter(
       'checkpoint.written',
       'By',

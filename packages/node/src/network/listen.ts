@@ -42,13 +42,6 @@ function listenError(error: NodeJS.ErrnoException, flag: string, address: string
   }
   const retryable = NOT_YET_ASSIGNED.has(error.code ?? '');
   const advice = retryable ? '; use an address of this machine, or retry once the address is assigned' : '';
-  return new SmaltiError(
-    'BAD_OPTION',
-    `${flag} ${address}: cannot listen there (${error.code ?? error.message})${advice}`,
-    {
-      cause: error,
-      retryable,
-      details: { flag, address },
-    },
-  );
+  const message = `${flag} ${address}: cannot listen there (${error.code ?? error.message})${advice}`;
+  return new SmaltiError('BAD_OPTION', message, { cause: error, retryable, details: { flag, address } });
 }

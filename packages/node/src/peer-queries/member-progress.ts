@@ -4,7 +4,8 @@ import { ANSWER_TIMEOUT_MS, parseAnswer } from './answers.ts';
 
 type Member = GroupStatus['members'][number];
 /** The fields of a member's status that only the leader knows. */
-type Followed = Pick<Member, 'id' | 'incarnation' | 'heard' | 'heardMs' | 'match' | 'lag'>;
+const FIELDS = ['id', 'incarnation', 'heard', 'heardMs', 'match', 'lag'] as const;
+type Followed = Pick<Member, (typeof FIELDS)[number]>;
 
 /** The request with which a node asks its leader for the fields in `Followed`. */
 export const FOLLOWED = 'smalti followed members 1';
@@ -13,17 +14,7 @@ const QUESTION = Buffer.from(FOLLOWED);
 /** Encodes the leader's answer; null if this node is not the leader. */
 export function followedMembers({ role, members }: GroupStatus): Uint8Array | null {
   if (role !== 'leader') return null;
-  const followed = members.map(
-    ({ id, incarnation, heard, heardMs, match, lag }): Followed => ({
-      id,
-      incarnation,
-      heard,
-      heardMs,
-      match,
-      lag,
-    }),
-  );
-  return Buffer.from(JSON.stringify(followed));
+  return Buffer.from(JSON.stringify(members, [...FIELDS]));
 }
 
 /**

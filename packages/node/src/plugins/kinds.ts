@@ -195,42 +195,40 @@ function checkStrategies(value: unknown): readonly (AnyStateSync | (() => AnySta
   return strategies;
 }
 
+/** Returns a plugin that has the methods and declares the contract. @throws RangeError with `rule` if a method is missing. */
+function checkPlugin<Plugin>(
+  value: unknown,
+  contract: ContractName,
+  methods: string[],
+  rule: string,
+): Plugin {
+  if (methods.some((name) => typeof Reflect.get(Object(value), name) !== 'function'))
+    throw new RangeError(rule);
+  checkDescriptor(descriptorOf(value), contract);
+  return value as Plugin;
+}
+
 /** Creates the plugin if it is given as a function. */
 function checkDiscovery(value: unknown): Discovery | (() => Discovery) {
   const discovery: unknown = synchronous(
     typeof value === 'function' ? value() : value,
     'the function of plugins.discovery',
   );
-  if (typeof Reflect.get(Object(discovery), 'lookup') !== 'function') {
-    throw new RangeError(
-      'must be a discovery plugin, with a descriptor and a lookup method; for DNS, use the option discover',
-    );
-  }
-  checkDescriptor(descriptorOf(discovery), 'discovery');
-  return discovery as Discovery;
+  const rule =
+    'must be a discovery plugin, with a descriptor and a lookup method; for DNS, use the option discover';
+  return checkPlugin<Discovery>(discovery, 'discovery', ['lookup'], rule);
 }
 
 function checkTicketValidator(value: unknown): TicketValidator {
-  if (typeof Reflect.get(Object(value), 'validate') !== 'function') {
-    throw new RangeError(
-      'must be a ticket validator, with a descriptor and a validate method; for JSON Web Tokens, use the option ticketKey',
-    );
-  }
-  checkDescriptor(descriptorOf(value), 'ticket-validator');
-  return value as TicketValidator;
+  const rule =
+    'must be a ticket validator, with a descriptor and a validate method; for JSON Web Tokens, use the option ticketKey';
+  return checkPlugin(value, 'ticket-validator', ['validate'], rule);
 }
 
 function checkArchive(value: unknown): CheckpointArchive {
-  if (
-    ['put', 'get', 'list', 'delete'].some(
-      (method) => typeof Reflect.get(Object(value), method) !== 'function',
-    )
-  ) {
-    throw new RangeError(
-      'must be a checkpoint archive, such as s3Archive(options); for a directory or an s3:// URL, use the option archive',
-    );
-  }
-  checkDescriptor(descriptorOf(value), 'checkpoint-archive');
+  const rule =
+    'must be a checkpoint archive, such as s3Archive(options); for a directory or an s3:// URL, use the option archive';
+  checkPlugin(value, 'checkpoint-archive', ['put', 'get', 'list', 'delete'], rule);
   const { location, warnings } = value as CheckpointArchive;
   if (typeof location !== 'string') throw new RangeError('must have a location, which is a string');
   if (!Array.isArray(warnings ?? [])) throw new RangeError('must have no warnings, or a list of them');

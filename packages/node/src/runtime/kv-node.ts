@@ -9,7 +9,7 @@ import {
 } from '@smalti/core';
 import { type KvMachine, ScriptPreparer } from '@smalti/keyspace';
 import { inlineCompressor, NodeScheduler, nodeClock, nodePlatform, nodeRandom } from '@smalti/platform-node';
-import type { GroupEvent, JoinOptions, LeaveOptions, Order, Platform } from '@smalti/raft';
+import type { GroupEvent, LeaveOptions, Order, Platform } from '@smalti/raft';
 import type { EarlierBackups } from '../archive/earlier-backups.ts';
 import type { NodeArchive } from '../archive/node-archive.ts';
 import type { AuditOrder } from '../audit/audit-entry.ts';
@@ -33,8 +33,9 @@ import { loadScriptEngine } from '../servers/protocols.ts';
 import { CommandTimes } from '../service/command-times.ts';
 import type { KvRehearsal, KvService, KvTracer, KvTraffic, NodeService } from '../service/node-service.ts';
 import { VERSION } from '../service/version.ts';
+import { serviceSettings } from '../settings/node-settings.ts';
 import { settingName } from '../settings/schema.ts';
-import { type AllSettings, attachSettings, type MemberSettings } from '../settings/settings.ts';
+import type { AllSettings, MemberSettings } from '../settings/settings.ts';
 import { CommandTracer } from '../telemetry/command-tracer.ts';
 import type { OpenTelemetryMeter, OpenTelemetryTracer } from '../telemetry/open-telemetry.ts';
 import { openTelemetryApi } from '../telemetry/open-telemetry-api.ts';
@@ -124,9 +125,9 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     this.#machineHost = new MachineHost(settings);
     this.#shutdown.closers.push(() => this.#machineHost.close());
     this.#settings = settings;
-    attachSettings(this, settings);
+    serviceSettings.set(this, settings);
     this.#deps = deps;
-    this.#directory = new NodeDirectory(settings, this.#shutdown.closers);
+    this.#directory = new NodeDirectory(this as NodeService & this, settings, this.#shutdown.closers);
     this.plugins = new NodePlugins(deps.plugins, plugins);
     this.node = { id, version: VERSION, listen, resp: resp ?? '', http: http ?? '' };
   }
@@ -294,11 +295,8 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   ): Promise<void> {
     const settings = this.#settings;
     const { closers } = this.#shutdown;
-    const cluster =
-      settings.data === ''
-        ? settings.cluster
-        : await this.#directory.check(logger, () => this.group?.status());
-    const servers = await this.#serve(settings, logger);
+    const cluster = settings.data === '' ? settings.cluster : await this.#directory.check(logger);
+    const servers = await this.#serve(logger);
     const { scheduler } = this;
     const { backgroundPercent } = settings.checkpoints;
     if (backgroundPercent !== undefined) scheduler.pacer.setMinShare(backgroundPercent / 100);
@@ -318,11 +316,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     closers.push(() => transport.close());
     events.listening?.();
     const room: InRoom = (work) => whenRoom(work, platform, signal);
-    const {
-      node,
-      openCheckpoints,
-      group: groupId,
-    } = await this.#open(keys, transport, platform, room, events, stores);
+    const { node, ...opened } = await this.#open(keys, transport, platform, room, events, stores);
     // From now on the node owns the transport and closes it, so drop the cleanup function.
     closers.pop();
     let checkpoints: WatchedLeases | null = null;
@@ -340,7 +334,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     await this.#machineHost.open(room, signal);
     if (hasOpener) await this.#openArchive(settings, platform);
     if (isSnapshotStateMachine(this.checkedMachine))
-      checkpoints = new WatchedLeases(await openCheckpoints(), platform.clock);
+      checkpoints = new WatchedLeases(await opened.openCheckpoints(), platform.clock);
     if (settings.data !== '') this.audit = await AuditLog.open(settings.data, settings.id, platform);
     saver = checkpoints && (await DivergedStates.open(settings.data, checkpoints, platform));
     const saving = checkpoints && saver && { store: checkpoints, saver };
@@ -364,12 +358,9 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
         })
       : null;
     const ordered = (order: Order): void => this.#ordered(order);
-    const claim =
-      settings.data === ''
-        ? {}
-        : await room(() => this.#directory.claim(this.machine, this.plugins.given, platform));
-    const named = { ...settings, cluster, group: groupId };
-    const warning = await this.#bootstrapWarningOption(settings, keys, platform);
+    const claim = settings.data === '' ? {} : await room(() => this.#directory.claim(platform));
+    const named = { ...settings, cluster, group: opened.group };
+    const warning = await this.#bootstrapWarningOption(keys, platform);
     const group = await room(() =>
       node.join({
         ...joinOptions(named, keys, this.checkedMachine, saving, ordered, this.plugins, this.archive?.parts),
@@ -406,20 +397,17 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   }
 
   /** Returns the join option with which this node warns of a new cluster beside an archive with data. */
-  async #bootstrapWarningOption(
-    settings: AllSettings,
-    keys: readonly Uint8Array[],
-    platform: Platform,
-  ): Promise<Pick<JoinOptions<unknown, unknown, unknown>, 'bootstrapWarning'>> {
-    const source = settings.archive ?? this.plugins.given.archive;
+  async #bootstrapWarningOption(keys: readonly Uint8Array[], platform: Platform) {
+    const source = this.#settings.archive ?? this.plugins.given.archive;
     // `smalti restore` cannot fill stores that the program supplies.
     if (source === undefined || this.#deps.memoryStores !== undefined) return {};
     const { EarlierBackups } = await import('../archive/earlier-backups.ts');
+    const cluster = () => this.group?.status().cluster ?? null;
     const backups = await EarlierBackups.open(
-      settings,
+      this.#settings,
       source,
       platform,
-      () => this.group?.status().cluster ?? null,
+      cluster,
       keys !== NO_KEY.keys,
     );
     this.earlierBackups = backups;
@@ -428,8 +416,8 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   }
 
   /** The servers close after the node, so that waiting clients still receive the outcome of their commands. */
-  async #serve(settings: AllSettings, logger: Logger): Promise<NodeServers> {
-    const servers = await NodeServers.open(this, settings, logger, this.#deps.loadProtocols);
+  async #serve(logger: Logger): Promise<NodeServers> {
+    const servers = await NodeServers.open(this, this.#settings, logger, this.#deps.loadProtocols);
     this.#shutdown.closers.push(() => servers.close());
     this.#servers = servers;
     this.node = { ...this.node, resp: servers.resp ?? '', http: servers.http ?? '' };

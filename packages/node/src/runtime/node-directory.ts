@@ -1,5 +1,5 @@
-import type { AnyStateMachine, Logger } from '@smalti/core';
-import type { GroupStatus, JoinOptions, Platform } from '@smalti/raft';
+import type { Logger } from '@smalti/core';
+import type { JoinOptions, Platform } from '@smalti/raft';
 import { refuseGivenUp } from '../data-directory/abandoned-marker.ts';
 import { checkDirectory } from '../data-directory/create.ts';
 import { DiskMeter } from '../data-directory/disk-meter.ts';
@@ -9,13 +9,15 @@ import { markRemoved, renewIfRemoved } from '../data-directory/removed-marker.ts
 import { RestoreMarker } from '../data-directory/restore-marker.ts';
 import { refuseUnfinished } from '../data-directory/restore-target.ts';
 import { isKeyspace } from '../machine/node-machine.ts';
-import type { Plugins } from '../plugins/kinds.ts';
+import type { NodePlugins } from '../plugins/node-plugins.ts';
+import type { NodeService } from '../service/node-service.ts';
 import { usesDiscovery } from '../settings/node-settings.ts';
 import { settingName } from '../settings/schema.ts';
 import type { AllSettings } from '../settings/settings.ts';
 import { refuseItself, refuseUnreachable } from './address-checks.ts';
 import type { Shutdown } from './shutdown.ts';
 
+type Owner = Pick<NodeService, 'group' | 'machine'> & { readonly plugins: NodePlugins };
 type Claim = Pick<
   JoinOptions<unknown, unknown, unknown>,
   'leadAloneAtOnce' | 'leasesAreOrphaned' | 'restored'
@@ -25,39 +27,42 @@ type Claim = Pick<
 export class NodeDirectory {
   lastOpen: LastOpen | null = null;
   diskMeter: DiskMeter | null = null;
+  readonly #node: Owner;
   readonly #settings: AllSettings;
   readonly #closers: Shutdown['closers'];
 
-  constructor(settings: AllSettings, closers: Shutdown['closers']) {
+  constructor(node: Owner, settings: AllSettings, closers: Shutdown['closers']) {
+    this.#node = node;
     this.#settings = settings;
     this.#closers = closers;
   }
 
   /** Refuses a start that cannot succeed, before any port is opened. Returns the cluster that the node must belong to, or null. */
-  async check(logger: Logger, statusOf: () => GroupStatus | undefined): Promise<string | null> {
+  async check(logger: Logger): Promise<string | null> {
     const settings = this.#settings;
     const dataName = settingName(settings, 'data');
     await checkDirectory(settings.data, dataName);
     await refuseUnfinished(settings.data, dataName);
     await refuseGivenUp(settings.data, dataName);
-    const pinned = settings.ephemeral ? await this.#renew(settings.data, statusOf) : null;
+    const pinned = settings.ephemeral ? await this.#renew(settings.data) : null;
     await refuseUnreachable(settings, logger);
     await refuseItself(settings, logger);
     return settings.cluster ?? pinned;
   }
 
   /** Runs once the directory is locked against other processes. Returns the join options that follow from how it was last used. */
-  async claim(machine: AnyStateMachine, plugins: Plugins, { clock, logger }: Platform): Promise<Claim> {
+  async claim({ clock, logger }: Platform): Promise<Claim> {
     const { data, id, listen, resp, http, peers, join, discover } = this.#settings;
     await refuseGivenUp(data, settingName(this.#settings, 'data'));
     if (listen === '') await storeId(data, id);
+    const { machine, plugins } = this.#node;
     const hasPort = listen !== '' || resp !== null || http !== null;
     const lastOpen = new LastOpen(data, clock, hasPort || !isKeyspace(machine) ? null : machine);
     this.lastOpen = lastOpen;
     this.#closers.push(() => lastOpen.close());
     const { isOriginal, wasPrivate } = await lastOpen.renew(
       join.length === 0 &&
-        !usesDiscovery({ discover, plugins }) &&
+        !usesDiscovery({ discover, plugins: plugins.given }) &&
         Object.keys(peers).every((peer) => peer === id),
     );
     const restored = await RestoreMarker.open(data, logger);
@@ -81,9 +86,9 @@ export class NodeDirectory {
    * Moves the data of a removed member aside. If this node is removed while it runs, the directory is marked on close, so that the next
    * start does the same. Returns the cluster to rejoin, or null.
    */
-  async #renew(data: string, statusOf: () => GroupStatus | undefined): Promise<string | null> {
+  async #renew(data: string): Promise<string | null> {
     this.#closers.push(async () => {
-      const status = statusOf();
+      const status = this.#node.group?.status();
       if (status?.removed && status.cluster !== null) await markRemoved(data, status.cluster);
     });
     return renewIfRemoved(data);

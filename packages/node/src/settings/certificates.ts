@@ -22,11 +22,8 @@ export interface ClientTls {
  * @throws UsageError if one of the files is missing.
  */
 export function tlsFiles(source: SettingsSource): TlsFiles | null {
-  const [certFile, keyFile, optional] = [
-    source.get('tlsCertFile'),
-    source.get('tlsKeyFile'),
-    source.get('tlsOptional'),
-  ];
+  const [certFile, keyFile] = [source.get('tlsCertFile'), source.get('tlsKeyFile')];
+  const optional = source.get('tlsOptional');
   if (certFile !== null && keyFile !== null) return { certFile, keyFile, optional };
   if (certFile === null && keyFile === null && !optional) return null;
   const missing = certFile === null ? 'tlsCertFile' : 'tlsKeyFile';
@@ -59,11 +56,8 @@ export function certificateOf(
   try {
     createSecureContext({ cert: chain, key: secret });
   } catch (error) {
-    throw new UsageError(
-      settingName(origin, 'tlsCertFile'),
-      certFile,
-      `is invalid (${reasonOf(error)}); check that the file is complete`,
-    );
+    const rule = `is invalid (${reasonOf(error)}); check that the file is complete`;
+    throw new UsageError(settingName(origin, 'tlsCertFile'), certFile, rule);
   }
   return { cert: chain, key: secret, until: new Date(first.validTo) };
 }

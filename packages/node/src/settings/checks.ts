@@ -132,31 +132,29 @@ export function withMethod(method: string, expected: string): Check<unknown> {
   };
 }
 
-export const peerId: Check<string> = (value) => toPeerIdOrRule(text(value));
+/** Accepts a text for which `convert` does not throw. */
+function identifier<T>(convert: (given: string) => T, rule: string): Check<T> {
+  return (value) => {
+    try {
+      return convert(text(value));
+    } catch {
+      throw new RangeError(rule);
+    }
+  };
+}
 
-export const networkId: Check<string> = (value) => {
-  try {
-    return toNetworkId(text(value));
-  } catch {
-    throw new RangeError('must be 1 to 64 characters of A-Z a-z 0-9 . _ -');
-  }
-};
-
-export const groupId: Check<GroupId> = (value) => {
-  try {
-    return toGroupId(text(value));
-  } catch {
-    throw new RangeError('must be 64 hex digits, like "group" in /status');
-  }
-};
-
-export const clusterId: Check<string> = (value) => {
-  try {
-    return toClusterId(text(value));
-  } catch {
-    throw new RangeError('must be 32 hex digits, like "cluster" in /status');
-  }
-};
+const NAME_RULE = 'must be 1 to 64 characters of A-Z a-z 0-9 . _ -';
+const peerName: Check<string> = identifier(toPeerId, NAME_RULE);
+export const peerId: Check<string> = (value) => peerName(text(value));
+export const networkId: Check<string> = identifier(toNetworkId, NAME_RULE);
+export const groupId: Check<GroupId> = identifier(
+  toGroupId,
+  'must be 64 hex digits, like "group" in /status',
+);
+export const clusterId: Check<string> = identifier(
+  toClusterId,
+  'must be 32 hex digits, like "cluster" in /status',
+);
 
 /** Accepts one of `words`, in any case. */
 export function oneOf<const T extends string>(words: readonly T[]): Check<T> {
@@ -270,7 +268,7 @@ export const peers: Check<Readonly<Record<string, string>>> = (value) => {
   if (pairs.length === 0) throw new RangeError('must list at least one node, as in n1=127.0.0.1:9001');
   const places = new Map<string, string>();
   for (const [id, place] of pairs) {
-    const name = rule(() => toPeerIdOrRule(id), `the id ${JSON.stringify(id)}`);
+    const name = rule(() => peerName(id), `the id ${JSON.stringify(id)}`);
     if (places.has(name)) throw new RangeError(`lists ${name} twice`);
     const where = rule(() => dialAddress(place), `the address of ${name}`);
     const other = [...places].find(([, taken]) => taken === where);
@@ -395,14 +393,6 @@ function objectPeers(value: unknown): [string, string][] {
     id.trim(),
     String(place).trim(),
   ]);
-}
-
-function toPeerIdOrRule(value: string): string {
-  try {
-    return toPeerId(value);
-  } catch {
-    throw new RangeError('must be 1 to 64 characters of A-Z a-z 0-9 . _ -');
-  }
 }
 
 /** Runs `check`, and prefixes its error message with `what`. */

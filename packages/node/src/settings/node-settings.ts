@@ -8,7 +8,14 @@ import { isTlsUrl } from './checks.ts';
 import type { Environment } from './environment.ts';
 import type { Flags } from './flag-values.ts';
 import { passwordsIn } from './passwords.ts';
-import { SERVER_LIMITS, settingName } from './schema.ts';
+import {
+  SERVER_LIMITS,
+  SETTINGS,
+  type Setting,
+  type SettingKey,
+  type SettingValues,
+  settingName,
+} from './schema.ts';
 import type { AllSettings, MemberSettings, ProcessSettings } from './settings.ts';
 import { SettingsSource } from './settings-source.ts';
 import { UsageError } from './usage-error.ts';
@@ -90,17 +97,25 @@ export function commonSettings(source: SettingsSource) {
   };
   for (const name of ['listen', 'resp', 'http'] as const) {
     if (settings.tls !== null || !isTlsUrl(source.raw(name))) continue;
-    throw source.error(
-      name,
-      source.raw(name),
-      `requires TLS, which needs ${settingName(source, 'tlsCertFile')}`,
-    );
+    const rule = `requires TLS, which needs ${settingName(source, 'tlsCertFile')}`;
+    throw source.error(name, source.raw(name), rule);
   }
   checkTiming(settings.timing, source);
   checkDiscovery(source);
   checkArchive(source);
   checkTickets(source);
   return settings;
+}
+
+/** The rows that `commonSettings` passes on under their own key. */
+type CommonKey = SettingKey & keyof ReturnType<typeof commonSettings>;
+
+/** The settings behind each `NodeService`. They are no field of it, because they include secrets. */
+export const serviceSettings = new WeakMap<object, Partial<Record<CommonKey, unknown>>>();
+
+/** Returns a setting of the node behind a `NodeService`, or else the default in its row. */
+export function settingOf<Key extends CommonKey>(service: object, key: Key): SettingValues[Key] {
+  return (serviceSettings.get(service)?.[key] ?? (SETTINGS[key] as Setting).default) as SettingValues[Key];
 }
 
 /** Returns true if a node finds its peers through DNS or a discovery plugin. */
@@ -118,15 +133,16 @@ export function hostId(): string {
     .slice(0, 64);
 }
 
+const conflictWith = (kind: string) => `cannot be given with plugins.${kind}; give only one of them`;
+
 function checkDiscovery(source: SettingsSource): void {
   const { discover, plugins, autoInit, bootstrap, peers, peerAddresses } = source.values();
   if (!usesDiscovery({ discover, plugins })) {
     if (autoInit) throw source.error('autoInit', undefined, `needs ${settingName(source, 'discover')}`);
     return;
   }
-  if (discover !== undefined && plugins.discovery !== undefined) {
-    throw source.error('discover', discover, 'cannot be given with plugins.discovery; give only one of them');
-  }
+  if (discover !== undefined && plugins.discovery !== undefined)
+    throw source.error('discover', discover, conflictWith('discovery'));
   const rule =
     'cannot be given with discovery, which finds the peers: remove this setting, and run smalti init once to create the cluster';
   if (bootstrap) throw source.error('bootstrap', undefined, rule);
@@ -141,12 +157,7 @@ function checkTickets(source: SettingsSource): void {
   const keyed = keySources.find((name) => values[name] !== undefined) ?? null;
   const hasPlugin = plugins.ticketValidator !== undefined;
   const needsKey = `needs ${settingName(source, 'ticketKeyFile')}`;
-  if (keyed !== null && hasPlugin)
-    throw source.error(
-      keyed,
-      undefined,
-      'cannot be given with plugins.ticketValidator; give only one of them',
-    );
+  if (keyed !== null && hasPlugin) throw source.error(keyed, undefined, conflictWith('ticketValidator'));
   for (const name of TICKET_CLAIMS)
     if (keyed === null && values[name] !== undefined) throw source.error(name, undefined, needsKey);
   if (values.ticketClientId !== undefined && values.ticketIssuer === undefined)
@@ -175,9 +186,7 @@ export function requireTicketClaims(
 function checkArchive(source: SettingsSource): void {
   const values = source.values();
   const [hasLocation, hasPlugin] = [values.archive !== undefined, values.plugins.archive !== undefined];
-  if (hasLocation && hasPlugin) {
-    throw source.error('archive', undefined, 'cannot be given with plugins.archive; give only one of them');
-  }
+  if (hasLocation && hasPlugin) throw source.error('archive', undefined, conflictWith('archive'));
   const tuned = ARCHIVE.find((key) => values[key] !== undefined);
   if (tuned !== undefined && !hasLocation && !hasPlugin) {
     throw source.error(tuned, undefined, `needs ${settingName(source, 'archive')}`);
@@ -205,11 +214,8 @@ function checkMembership(settings: ProcessSettings, source: SettingsSource): voi
     throw source.error('join', join.join(','), rule);
   }
   if (bootstrap && preference === 'observer') {
-    throw source.error(
-      'preference',
-      preference,
-      'cannot be given with --bootstrap: the first node of a group must vote',
-    );
+    const rule = 'cannot be given with --bootstrap: the first node of a group must vote';
+    throw source.error('preference', preference, rule);
   }
   const tuned = AUTOPILOT.find((key) => autopilot[key] !== undefined);
   if (policy === 'none' && tuned !== undefined) {

@@ -28,11 +28,8 @@ export function passwordsIn(
   const passwords = [texts].flat().flatMap((text) => secretLines(text.split(/[\r\n]/)).secrets);
   if (passwords.length === 0) throw new UsageError(where, file, `contains no password: ${ADVICE}`);
   if (passwords.length > MAX_PASSWORDS) {
-    throw new UsageError(
-      where,
-      file,
-      `contains more than ${MAX_PASSWORDS} passwords: each line counts as one`,
-    );
+    const rule = `contains more than ${MAX_PASSWORDS} passwords: each line counts as one`;
+    throw new UsageError(where, file, rule);
   }
   for (const [i, password] of passwords.entries()) {
     const problem = problemOf(password);

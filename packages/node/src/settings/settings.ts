@@ -3,13 +3,7 @@ import type { AutopilotOptions, CheckpointOptions, Limits, Timing } from '@smalt
 import type { MachineFactory, MachineOpener } from '../machine/node-machine.ts';
 import type { Plugins } from '../plugins/kinds.ts';
 import type { LogLevel } from './checks.ts';
-import {
-  SETTINGS,
-  type ServerLimits,
-  type Setting,
-  type SettingsOrigin,
-  type SettingValues,
-} from './schema.ts';
+import type { ServerLimits, SettingsOrigin, SettingValues } from './schema.ts';
 
 /** When checkpoints are taken, and how fast they are written. */
 export type CheckpointSettings = Omit<CheckpointOptions, 'store' | 'format' | 'saver' | 'paging'> & {
@@ -34,18 +28,6 @@ export type SyncChoice = 'auto' | 'replay' | 'snapshot';
 
 /** `MemberSettings` plus every other row of `SETTINGS`, under its key. The code of this package takes this type. */
 export type AllSettings = MemberSettings & Partial<Omit<SettingValues, keyof MemberSettings>>;
-
-const settingsOfServices = new WeakMap<object, Partial<Record<keyof AllSettings, unknown>>>();
-
-/** Makes the settings readable through a service, without a public field that would show their secrets. */
-export function attachSettings(service: object, settings: Partial<Record<keyof AllSettings, unknown>>): void {
-  settingsOfServices.set(service, settings);
-}
-
-/** Returns a setting of the node behind a `NodeService`, or else the default in its row. */
-export function settingOf<Key extends keyof SettingValues>(service: object, key: Key): SettingValues[Key] {
-  return (settingsOfServices.get(service)?.[key] ?? (SETTINGS[key] as Setting).default) as SettingValues[Key];
-}
 
 /** The validated settings of a member, whether it is a standalone process or embedded in a program. A new setting needs no field here. */
 export interface MemberSettings extends SettingsOrigin {

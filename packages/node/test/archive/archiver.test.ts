@@ -3,7 +3,7 @@ import { cursor, type Manifest, type PartName, silentLogger } from '@smalti/core
 import type { Platform } from '@smalti/raft';
 import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
-import { ArchiveMemory } from '../../src/archive/archive-record.ts';
+import { ArchiveMemory } from '../../src/archive/archive-memory.ts';
 import { Archiver } from '../../src/archive/archiver.ts';
 import type { AnyGroup } from '../../src/machine/node-machine.ts';
 import type { KvCheckpoints } from '../../src/service/kv-checkpoints.ts';

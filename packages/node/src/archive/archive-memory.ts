@@ -32,7 +32,7 @@ export class ArchiveMemory {
   static async open(data: string): Promise<ArchiveMemory> {
     const memory = new ArchiveMemory(data);
     if (data !== '')
-      memory.#remembered = await readFile(join(data, NODE_FILES.archiveRecord), 'utf8').then(
+      memory.#remembered = await readFile(join(data, NODE_FILES.archiveMemory), 'utf8').then(
         parse,
         () => null,
       );
@@ -77,7 +77,7 @@ export class ArchiveMemory {
   #save(remembered: Remembered): void {
     this.#remembered = remembered;
     if (this.#data === '' || this.#isClosed) return;
-    const file = join(this.#data, NODE_FILES.archiveRecord);
+    const file = join(this.#data, NODE_FILES.archiveMemory);
     this.#work = this.#work
       .then(() => writeFile(`${file}.new`, `${JSON.stringify(remembered)}\n`, { mode: 0o600 }))
       .then(() => rename(`${file}.new`, file))
