@@ -4,9 +4,6 @@
  */
 
 export { onAbort } from '@smalti/core';
-export { UnrecoverableError } from './queue/job-error.ts';
-export { cborCodec } from './typed/cbor-codec.ts';
-export { type CloseOptions, Collections } from './typed/collections.ts';
 export {
   CALL_OPTIONS,
   type CallOptions,
@@ -16,10 +13,13 @@ export {
   type ReadOptions,
   type TopicListener,
   type TopicPort,
-} from './typed/keyspace-client.ts';
-export { BARRIER, conditionsOn, LocalFeed, observedKeys, workersIn } from './typed/local-view.ts';
-export { badOption, readOptions } from './typed/options.ts';
-export { exemptFromProxies } from './typed/proxies.ts';
-export type * from './typed/state-view.ts';
-export { bytesOf, toText } from './typed/texts.ts';
+} from './backend/keyspace-client.ts';
+export { BARRIER, conditionsOn, LocalFeed, observedKeys, workersIn } from './backend/local-view.ts';
+export type * from './backend/state-view.ts';
+export { badOption, readOptions } from './calls/option-checks.ts';
+export { bytesOf, toText } from './calls/stored-text.ts';
+export { type CloseOptions, Collections } from './facade/collections.ts';
+export { exemptFromProxies } from './facade/proxies.ts';
+export { UnrecoverableError } from './jobs/model/job-error.ts';
+export { cborCodec } from './keys/cbor-codec.ts';
 export { continuous, type Listen, Notifier } from './waiting/deadline.ts';

@@ -1,8 +1,8 @@
 /* The entry point `@smalti/collections/cron`, for nodes and simulations. It imports the cron library statically. Programs should not import it. */
-import * as cronCode from './schedule/cron-code.ts';
-import { provideCron } from './schedule/with-cron.ts';
+import * as cronCode from './jobs/schedule/cron-code.ts';
+import { provideCron } from './jobs/schedule/with-cron.ts';
 
-export { planChange, planFiring, planStored, type StoredPlan } from './schedule/plans.ts';
+export { planChange, planFiring, planStored, type StoredPlan } from './jobs/schedule/plans.ts';
 export {
   correctionText,
   leavesDue,
@@ -10,9 +10,9 @@ export {
   overlapText,
   PILED_UP_RUNS,
   pileUpText,
-} from './schedule/schedule-warnings.ts';
-export { timingIn } from './schedule/spec.ts';
-export { nextOccurrenceOf } from './schedule/stored-calls.ts';
+} from './jobs/schedule/schedule-warnings.ts';
+export { nextOccurrenceOf } from './jobs/schedule/stored-schedule-calls.ts';
+export { timingIn } from './jobs/schedule/timing.ts';
 
 /** Keeps schedules from loading the cron library on first use. Loading is real I/O, which a virtual clock would outrun. */
 export function preloadCron(): void {

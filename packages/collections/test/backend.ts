@@ -1,6 +1,6 @@
 import type { SimNode } from '@smalti/simulator';
+import type { Backend } from '../src/backend/state-view.ts';
 import { Collections, type KeyspaceClient, type KvMachine } from '../src/index.ts';
-import type { Backend } from '../src/typed/state-view.ts';
 
 /** A member of a test's group, and the simulated process that it runs in. */
 export interface BenchMember {

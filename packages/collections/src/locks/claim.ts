@@ -1,8 +1,8 @@
 import { type KvCommand, type KvResult, latin1Of, waiterRefreshMs } from '@smalti/keyspace/wire';
-import { type CallOptions, execute } from '../typed/keyspace-client.ts';
-import { checked } from '../typed/results.ts';
-import type { Backend } from '../typed/state-view.ts';
-import type { Terms } from './options.ts';
+import { type CallOptions, execute } from '../backend/keyspace-client.ts';
+import type { Backend } from '../backend/state-view.ts';
+import { checked } from '../calls/results.ts';
+import type { Terms } from './lock-options.ts';
 
 /** A granted lock. */
 export interface Permit {

@@ -1,8 +1,8 @@
 import { type OptionNames, SmaltiError, withSignal } from '@smalti/core';
-import { isFinal } from '../typed/results.ts';
+import { isFinal } from '../calls/results.ts';
 import { aborting, continuous, firstOf } from '../waiting/deadline.ts';
 import type { Held } from './held.ts';
-import type { LockOptions, Terms } from './options.ts';
+import type { LockOptions, Terms } from './lock-options.ts';
 import type { ProcessLocks } from './process-locks.ts';
 
 /** The options of an election. */

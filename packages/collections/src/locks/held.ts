@@ -2,8 +2,8 @@
 // lib="esnext.disposable" preserve="true" />
 import { onAbort, SmaltiError, type Timer } from '@smalti/core';
 import { type KvCondition, leaseKey } from '@smalti/keyspace/wire';
-import { isFinal, processFailure } from '../typed/results.ts';
-import { toText } from '../typed/texts.ts';
+import { isFinal, processFailure } from '../calls/results.ts';
+import { toText } from '../calls/stored-text.ts';
 import { aborting, firstOf } from '../waiting/deadline.ts';
 import type { Shutdown } from '../waiting/shutdown.ts';
 import { type Claim, type Permit, RENEW_SHARE } from './claim.ts';

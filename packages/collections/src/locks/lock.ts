@@ -4,12 +4,12 @@ import {
   callOf,
   READ_OPTIONS,
   type ReadOptions,
-} from '../typed/keyspace-client.ts';
-import { checkFunction, readOptions } from '../typed/options.ts';
-import { scoredOf } from '../typed/results.ts';
-import { toText } from '../typed/texts.ts';
+} from '../backend/keyspace-client.ts';
+import { checkFunction, readOptions } from '../calls/option-checks.ts';
+import { scoredOf } from '../calls/results.ts';
+import { toText } from '../calls/stored-text.ts';
 import type { Held } from './held.ts';
-import type { Terms } from './options.ts';
+import type { Terms } from './lock-options.ts';
 import type { ProcessLocks } from './process-locks.ts';
 
 /** A current holder of a lock. */

@@ -1,13 +1,13 @@
 import { SmaltiError, type Timer, withSignal } from '@smalti/core';
-import type { CallOptions } from '../typed/keyspace-client.ts';
-import { scoredOf } from '../typed/results.ts';
-import type { Backend } from '../typed/state-view.ts';
-import { toText } from '../typed/texts.ts';
+import type { CallOptions } from '../backend/keyspace-client.ts';
+import type { Backend } from '../backend/state-view.ts';
+import { scoredOf } from '../calls/results.ts';
+import { toText } from '../calls/stored-text.ts';
 import { Deadline } from '../waiting/deadline.ts';
 import type { Shutdown } from '../waiting/shutdown.ts';
 import { Claim, NOT_WAITING, type Permit } from './claim.ts';
 import { Held } from './held.ts';
-import type { Terms } from './options.ts';
+import type { Terms } from './lock-options.ts';
 import { Waiters } from './waiters.ts';
 
 /** If this process waits this long for a lock that it already holds, a possible deadlock is logged. */

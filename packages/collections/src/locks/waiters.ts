@@ -1,8 +1,8 @@
 import { waiterRefreshMs } from '@smalti/keyspace/wire';
-import { execute } from '../typed/keyspace-client.ts';
-import { viewOf } from '../typed/local-view.ts';
-import { textIn } from '../typed/results.ts';
-import type { Backend } from '../typed/state-view.ts';
+import { execute } from '../backend/keyspace-client.ts';
+import { viewOf } from '../backend/local-view.ts';
+import type { Backend } from '../backend/state-view.ts';
+import { textIn } from '../calls/results.ts';
 import { aborting, type Deadline } from '../waiting/deadline.ts';
 import { type Place, WaitQueues } from '../waiting/wait-queues.ts';
 import { type Claim, NOT_WAITING, type Permit, randomId } from './claim.ts';

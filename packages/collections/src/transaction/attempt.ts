@@ -1,11 +1,11 @@
 import { SmaltiError } from '@smalti/core';
 import { type KvQuery, type KvResult, type KvStep, OK } from '@smalti/keyspace/wire';
-import type { Job } from '../queue/job.ts';
-import type { Condition, Placed } from '../typed/keyspace-client.ts';
-import { conditionsOn, viewOf } from '../typed/local-view.ts';
-import { badOption } from '../typed/options.ts';
-import type { Backend, Looked, RemoteBackend, StateView } from '../typed/state-view.ts';
-import { warnOnce } from '../typed/warnings.ts';
+import type { Condition, Placed } from '../backend/keyspace-client.ts';
+import { conditionsOn, viewOf } from '../backend/local-view.ts';
+import type { Backend, Looked, RemoteBackend, StateView } from '../backend/state-view.ts';
+import { badOption } from '../calls/option-checks.ts';
+import { warnOnce } from '../calls/warnings.ts';
+import type { Job } from '../jobs/worker/job.ts';
 import { type InTransaction, isUnfit, isWrite } from './in-transaction.ts';
 import { type Source, sourceOf } from './sources.ts';
 

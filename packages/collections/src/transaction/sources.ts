@@ -1,5 +1,5 @@
 import { SmaltiError } from '@smalti/core';
-import type { Backend } from '../typed/state-view.ts';
+import type { Backend } from '../backend/state-view.ts';
 
 /** The origin of a collection handle. */
 export interface Source {

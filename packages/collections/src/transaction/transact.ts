@@ -1,6 +1,5 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
 import type { KvResult } from '@smalti/keyspace/wire';
-import { putResultOf } from '../queue/put.ts';
 import {
   CALL_OPTIONS,
   type CallOptions,
@@ -8,13 +7,14 @@ import {
   callOf,
   execute,
   type Placed,
-} from '../typed/keyspace-client.ts';
-import { BARRIER, viewOf } from '../typed/local-view.ts';
-import { checkFunction, readOptions } from '../typed/options.ts';
-import { checked } from '../typed/results.ts';
-import type { Backend } from '../typed/state-view.ts';
+} from '../backend/keyspace-client.ts';
+import { BARRIER, viewOf } from '../backend/local-view.ts';
+import type { Backend } from '../backend/state-view.ts';
+import { checkFunction, readOptions } from '../calls/option-checks.ts';
+import { checked } from '../calls/results.ts';
+import { putResultOf } from '../jobs/model/put.ts';
+import { Turn } from '../locks/contention-turn.ts';
 import { Attempt, type DrainedIterators, type TransactionWork, type WrittenStep } from './attempt.ts';
-import { Turn } from './turn.ts';
 
 /**
  * The options of a transaction. Without `timeoutMs`, time spent queuing behind other transactions does not count towards the timeout, as

@@ -1,6 +1,6 @@
 import { abortedError, type Clock, onAbort, SmaltiError } from '@smalti/core';
-import { type CallOptions, callOf } from '../typed/keyspace-client.ts';
-import { isFinal } from '../typed/results.ts';
+import { type CallOptions, callOf } from '../backend/keyspace-client.ts';
+import { isFinal } from '../calls/results.ts';
 
 /** Subscribes `wake` to an event, and returns a function that unsubscribes it. */
 export type Listen = (wake: () => void) => () => void;

@@ -6,8 +6,8 @@ import {
   SmaltiError,
   withSignal,
 } from '@smalti/core';
-import type { CallOptions } from '../typed/keyspace-client.ts';
-import { processFailure } from '../typed/results.ts';
+import type { CallOptions } from '../backend/keyspace-client.ts';
+import { processFailure } from '../calls/results.ts';
 
 export type Pages<T> = AsyncIterable<Iterable<T>>;
 

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { Collections } from '../../src/index.ts';
 import { isUnfit, isWrite } from '../../src/transaction/in-transaction.ts';
 import { backend } from '../backend.ts';
-import { bench } from '../typed/support.ts';
+import { bench } from '../support.ts';
 
 /** Returns a schema whose validation takes `turns` microtask turns. */
 function slowSchema(turns: number) {

@@ -5,8 +5,8 @@ const CLAIM = 'packages/collections/src/locks/claim.ts';
 const HELD = 'packages/collections/src/locks/held.ts';
 const SHUTDOWN = 'packages/collections/src/waiting/shutdown.ts';
 const LOCAL_WAITERS = 'packages/collections/src/locks/waiters.ts';
-const TURN = 'packages/collections/src/transaction/turn.ts';
 const ITERATOR = 'packages/core/src/building-blocks/closable-iterator.ts';
+const TURN = 'packages/collections/src/locks/contention-turn.ts';
 const LEASES = 'packages/keyspace/src/types/locks/leases.ts';
 const WAITERS = 'packages/keyspace/src/types/locks/waiters.ts';
 const CHANGES = 'packages/keyspace/src/storage/changes/changes.ts';
@@ -742,7 +742,7 @@ export const BUGS: readonly Bug[] = [
   ...foundBy(forced(['jobs'], []), /^nothing-is-left:.* the lease ".jobs/, {
     'given-back-job-keeps-lease': {
       what: 'A job that is given back keeps its lease',
-      file: 'packages/collections/src/queue/job-lease.ts',
+      file: 'packages/collections/src/jobs/worker/job-lease.ts',
       find: 'giveBack(delayMs = 0): Promise<void> {',
       replace: 'giveBack(delayMs = 0): Promise<void> { return this.#settle(async () => {});',
     },
@@ -750,7 +750,7 @@ export const BUGS: readonly Bug[] = [
   ...foundBy(forced(['job-features'], [], CLIENTS), /^nothing-is-left:/, {
     'closed-events-observe': {
       what: 'A reader of job events that has ended still observes its queue',
-      file: 'packages/collections/src/queue/events.ts',
+      file: 'packages/collections/src/jobs/queue/events.ts',
       find: 'const unlisten =',
       replace: 'observation.close = () => {};\n  const unlisten =',
       symptom: /^nothing-is-left:.* a subscription to ".features"/,
@@ -803,7 +803,7 @@ export const BUGS: readonly Bug[] = [
     },
     'topic-ignores-signal': {
       what: 'A subscription to a topic ends only when its process closes',
-      file: 'packages/collections/src/typed/topic.ts',
+      file: 'packages/collections/src/topics/topic.ts',
       find: 'endWith(subscription, this.#client, call.signal);',
       replace: 'endWith(subscription, this.#client, undefined);',
       symptom: /^nothing-is-left:.* a subscription to a topic/,
@@ -833,7 +833,7 @@ export const BUGS: readonly Bug[] = [
     },
     'closed-watch-follows': {
       what: 'A watch that has ended still follows its key',
-      file: 'packages/collections/src/typed/local-view.ts',
+      file: 'packages/collections/src/backend/local-view.ts',
       find: '    this.#unfollow?.();\n',
       replace: '',
       symptom: /^nothing-is-left:.* a subscription to "items"/,

@@ -1,0 +1,478 @@
+import { ClosableIterator, checkOptions, type OptionNames } from '@smalti/core';
+import {
+  CALL_OPTIONS,
+  type CallOptions,
+  type Changed,
+  type ReadOptions,
+  VALUE_OPTIONS,
+  type ValueOptions,
+} from '../backend/keyspace-client.ts';
+import type { Backend } from '../backend/state-view.ts';
+import { checkFunction, readOptions, wholeNumber } from '../calls/option-checks.ts';
+import { type Name, toStored, toText } from '../calls/stored-text.ts';
+import {
+  DeadJobs,
+  Job,
+  ProcessWorkers,
+  type PutResult,
+  type QueueStats,
+  queueViews,
+  statsOf,
+  WORK_QUEUE_OPTIONS,
+  type Work,
+  WorkQueue,
+  type WorkQueueOptions,
+} from '../jobs/queue/index.ts';
+import type {
+  RunningSchedule,
+  ScheduledRun,
+  ScheduleInfo,
+  ScheduleOptions,
+} from '../jobs/schedule/schedule-types.ts';
+import { StoredSchedules } from '../jobs/schedule/stored-schedules.ts';
+import { StoredKey } from '../keys/stored-key.ts';
+import {
+  ELECT_OPTIONS,
+  type ElectOptions,
+  elect,
+  Held,
+  type Lead,
+  Lock,
+  type LockOptions,
+  ProcessLocks,
+  termsOf,
+} from '../locks/index.ts';
+import { type RateLimit, RateLimiter } from '../rate-limits/rate-limiter.ts';
+import { ReplicatedCell } from '../structures/replicated-cell.ts';
+import { ReplicatedMap } from '../structures/replicated-map.ts';
+import { ReplicatedOnce } from '../structures/replicated-once.ts';
+import {
+  QUEUE_OPTIONS,
+  type QueueOptions,
+  ReplicatedPriorityQueue,
+} from '../structures/replicated-priority-queue.ts';
+import { ReplicatedSet } from '../structures/replicated-set.ts';
+import { ReplicatedVec } from '../structures/replicated-vec.ts';
+import { Topic } from '../topics/topic.ts';
+import {
+  made,
+  type Transacted,
+  type TransactionOptions,
+  type TransactionWork,
+  transact,
+} from '../transaction/index.ts';
+import { Shutdown } from '../waiting/shutdown.ts';
+import { runSchedule, schedule, schedules, unschedule } from './declared-schedules.ts';
+import { exemptFromProxies } from './proxies.ts';
+
+/** The options of `close`. */
+export interface CloseOptions {
+  /** How many milliseconds `close` waits for running jobs and for work under locks. It may be `Infinity`. Default 5,000. */
+  readonly timeoutMs?: number;
+}
+
+const CLOSE_OPTIONS: OptionNames<CloseOptions> = { timeoutMs: true };
+const CLOSE_MS = 5_000;
+
+/**
+ * The typed API of a group. Each method returns a cheap handle to the collection of that name. The data is stored in the
+ * keyspace, where Redis clients see it too.
+ */
+export class Collections {
+  readonly #client: Backend;
+  readonly #shutdown: Shutdown;
+  readonly #locks: ProcessLocks;
+  readonly #workers: ProcessWorkers;
+
+  constructor(client: Backend) {
+    this.#client = client;
+    this.#shutdown = new Shutdown(client.clock);
+    this.#locks = new ProcessLocks(client, this.#shutdown);
+    this.#workers = new ProcessWorkers(this.#shutdown);
+  }
+
+  /**
+   * Returns a replicated map from string keys to values.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * const users = smalti.map<{ name: string }>('users');
+   * await users.set('ada', { name: 'Ada' });
+   * const ada = await users.get('ada');
+   * ```
+   */
+  map<V = unknown>(name: Name, options?: ValueOptions<V>): ReplicatedMap<V> {
+    return this.#made(
+      'map',
+      name,
+      options,
+      VALUE_OPTIONS,
+      (client, read) => new ReplicatedMap(client, name, read),
+    );
+  }
+
+  /**
+   * Returns a replicated cell, which holds one value.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * const motd = smalti.cell<string>('motd');
+   * await motd.set('Hello');
+   * const text = await motd.get();
+   * ```
+   */
+  cell<V = unknown>(name: Name, options?: ValueOptions<V>): ReplicatedCell<V> {
+    return this.#made(
+      'cell',
+      name,
+      options,
+      VALUE_OPTIONS,
+      (client, read) => new ReplicatedCell(client, name, read),
+    );
+  }
+
+  /**
+   * Returns a write-once cell: the first value that any process writes wins.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * const { current: owner } = await smalti.once<string>('owner').set('n1');
+   * ```
+   */
+  once<V = unknown>(name: Name, options?: ValueOptions<V>): ReplicatedOnce<V> {
+    return this.#made(
+      'once',
+      name,
+      options,
+      VALUE_OPTIONS,
+      (client, read) => new ReplicatedOnce(client, name, read),
+    );
+  }
+
+  /**
+   * Returns a replicated set.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * const admins = smalti.set('admins');
+   * await admins.add(['ada', 'grace']);
+   * const isAdmin = await admins.has('ada');
+   * ```
+   */
+  set<T = string>(name: Name, options?: ValueOptions<T>): ReplicatedSet<T> {
+    return this.#made(
+      'set',
+      name,
+      options,
+      VALUE_OPTIONS,
+      (client, read) => new ReplicatedSet(client, name, read),
+    );
+  }
+
+  /**
+   * Returns a replicated list with access by index.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * const steps = smalti.vec<string>('steps');
+   * await steps.push('build');
+   * const first = await steps.get(0);
+   * ```
+   */
+  vec<V = unknown>(name: Name, options?: ValueOptions<V>): ReplicatedVec<V> {
+    return this.#made(
+      'vec',
+      name,
+      options,
+      VALUE_OPTIONS,
+      (client, read) => new ReplicatedVec(client, name, read),
+    );
+  }
+
+  /**
+   * Returns a replicated priority queue, whose entries have a key, a priority and a value.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * const tasks = smalti.priorityQueue<string>('tasks');
+   * await tasks.set('task-1', 10, 'rebuild the index');
+   * const next = await tasks.min();
+   * ```
+   */
+  priorityQueue<V = unknown>(name: Name, options?: QueueOptions<V>): ReplicatedPriorityQueue<V> {
+    const make = (client: Backend, read: QueueOptions<V>) => new ReplicatedPriorityQueue(client, name, read);
+    return this.#made('priority queue', name, options, QUEUE_OPTIONS, make);
+  }
+
+  /**
+   * Returns a job queue. Redis clients can neither see nor remove its jobs.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * const mails = smalti.queue<string>('mails');
+   * await mails.put('ada@example.com');
+   * await mails.work(async (job) => console.log('sending to', job.value));
+   * ```
+   */
+  queue<V = unknown, R = unknown>(name: Name, options?: WorkQueueOptions<V>): WorkQueue<V, R> {
+    const make = (client: Backend, read: WorkQueueOptions<V>) =>
+      new WorkQueue<V, R>(client, name, read, this.#workers);
+    return this.#made('queue', name, options, WORK_QUEUE_OPTIONS, make);
+  }
+
+  /** Yields the statistics of every queue that has jobs, settings or recent activity, in the order of their names. */
+  queues(options: ReadOptions = {}): AsyncIterableIterator<QueueStats> {
+    return new StoredKey(this.#client, 'list of', 'queues').iterate(options, (read) => this.#queues(read));
+  }
+
+  async *#queues(options: ReadOptions): AsyncGenerator<QueueStats[]> {
+    for await (const view of queueViews(this.#client, false, options)) yield [statsOf(this.#client, view)];
+  }
+
+  /**
+   * Runs `handler` on a cron schedule. Each occurrence becomes exactly one job of the queue `schedule:<name>`, however many processes make this
+   * call, and the runs do not overlap. Like `work`, it resolves only when the signal aborts or `close()` is called. The promise's
+   * property `stored` resolves as soon as the group holds the schedule.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * await smalti.schedule('report', '0 3 * * *', { timeZone: 'Europe/Berlin' }, async (job) => {
+   *   console.log('writing the report of', job.value.scheduledAt);
+   * });
+   * ```
+   */
+  schedule(
+    name: string,
+    expression: string,
+    options: ScheduleOptions,
+    handler: Work<ScheduledRun>,
+  ): RunningSchedule;
+  schedule(
+    name: string,
+    expression: string,
+    handler: Work<ScheduledRun>,
+    options?: ScheduleOptions,
+  ): RunningSchedule;
+  schedule(
+    name: string,
+    expression: string,
+    third: ScheduleOptions | Work<ScheduledRun>,
+    fourth?: ScheduleOptions | Work<ScheduledRun>,
+  ): RunningSchedule {
+    const [options = {}, handler] = typeof third === 'function' ? [fourth, third] : [third, fourth];
+    const declared = { name, expression, options: options as ScheduleOptions };
+    return schedule(this.#client, this.#workers, declared, handler as Work<ScheduledRun>);
+  }
+
+  /**
+   * Adds a run of a declared schedule now, whatever its `overlap` is. The run waits for earlier ones, and the occurrences stay as they are.
+   *
+   * @throws SmaltiError `REJECTED` if the schedule does not exist, or before state machine version 5.
+   */
+  runSchedule(name: string, options: CallOptions = {}): Promise<PutResult> {
+    return runSchedule(this.#client, name, options);
+  }
+
+  /** Removes a declared schedule, but not its jobs. A process that still runs the schedule will store it again. */
+  unschedule(name: string, options: CallOptions = {}): Promise<Changed> {
+    return unschedule(this.#client, name, options);
+  }
+
+  /** Yields the declared schedules with their recent runs, in the order of their names. */
+  schedules(options: ReadOptions = {}): AsyncIterableIterator<ScheduleInfo> {
+    return new StoredKey(this.#client, 'list of', 'schedules').iterate(options, (read) =>
+      this.#schedules(read),
+    );
+  }
+
+  async *#schedules(options: ReadOptions): AsyncGenerator<ScheduleInfo[]> {
+    for await (const info of schedules(this.#client, options)) yield [info];
+  }
+
+  /**
+   * Returns a rate limiter, which allows each key `limit` units in a window of `windowMs`, across all processes.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * const logins = smalti.rateLimiter('logins', { limit: 5, windowMs: 60_000 });
+   * const { allowed, retryAfterMs } = await logins.consume('ada');
+   * ```
+   */
+  rateLimiter(name: Name, rate: RateLimit): RateLimiter {
+    return new RateLimiter(this.#client, name, rate);
+  }
+
+  /**
+   * Returns a topic for publish and subscribe. It is the Redis channel of that name. Messages are not stored, and arrive at most once.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * const news = smalti.topic<string>('news');
+   * const subscription = await news.subscribe();
+   * await news.publish('Hello');
+   * for await (const event of subscription) if (event.type === 'message') console.log(event.value);
+   * ```
+   */
+  topic<T = unknown>(name: Name, options: ValueOptions<T> = {}): Topic<T> {
+    return new Topic(this.#client, name, options);
+  }
+
+  /**
+   * Writes to several collections atomically. `work` reads first and then writes, all through `tx`. If a value that `work` has read changes
+   * before the writes are applied, `work` is called again, so it must have no side effects.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * async function buy(smalti: Collections, item: string): Promise<boolean> {
+   *   const stock = smalti.map<number>('stock');
+   *   const orders = smalti.vec<string>('orders');
+   *   const { applied } = await smalti.transaction(async (tx) => {
+   *     const left = (await tx.on(stock).get(item)) ?? 0;
+   *     if (left === 0) return;
+   *     tx.on(stock).set(item, left - 1);
+   *     tx.on(orders).push(item);
+   *   });
+   *   return applied;
+   * }
+   * ```
+   *
+   * @throws SmaltiError `REJECTED` if a write fails, `TIMEOUT` if conflicts last too long, `BAD_OPTION`, or an error of the group; and what
+   * `work` throws. After an error nothing has been written, unless `outcome` is `unknown`.
+   */
+  transaction(work: TransactionWork, options?: TransactionOptions): Promise<Transacted> {
+    return transact(this.#client, work, options);
+  }
+
+  /**
+   * Returns a distributed lock, or with `permits` a semaphore.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * await smalti.lock('migration').run(async (held) => {
+   *   console.log('fencing token', held.token);
+   * });
+   * ```
+   */
+  lock(name: Name, options: LockOptions = {}): Lock {
+    return new Lock(this.#locks, termsOf(name, options));
+  }
+
+  /**
+   * Leader election: one process at a time runs `lead`, until `lead` returns or its signal aborts. The process that has waited longest then
+   * takes over. Resolves when `options.signal` aborts or `close()` is called, once `lead` has ended. If `lead` throws while this process is
+   * the leader, the call rejects with that error.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * await smalti.elect('scheduler', async ({ signal }) => {
+   *   const timer = setInterval(() => console.log('only the leader runs this'), 1_000);
+   *   await new Promise((resolve) => signal.addEventListener('abort', resolve));
+   *   clearInterval(timer);
+   * });
+   * ```
+   */
+  async elect(name: Name, lead: Lead, options: ElectOptions = {}): Promise<void> {
+    const { signal, ...terms } = readOptions('elect', options, ELECT_OPTIONS);
+    await elect(this.#locks, termsOf(name, terms), checkFunction('elect', 'the work', lead), signal);
+  }
+
+  /**
+   * Resolves once this process has applied the log up to `at`. Pass the `at` of a write made elsewhere to read it here.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * declare const at: number; // from the result of a write in another process
+   * await smalti.reaches(at);
+   * const ada = smalti.map('users').peek('ada');
+   * ```
+   */
+  async reaches(at: number, options: CallOptions = {}): Promise<void> {
+    const call = readOptions('reaches', options, CALL_OPTIONS);
+    await this.#client.reaches(wholeNumber('reaches', 'at', at, 0), call);
+  }
+
+  /**
+   * Shuts this process's work down. It aborts the `signal` of locks and elections, stops workers from taking jobs, and waits until all locks are
+   * released and all jobs have ended. Meanwhile the leases of those locks and jobs are renewed and the whole API works. At `timeoutMs` it
+   * aborts `job.signal` and
+   * `held.lostSignal`. Work that is still running then keeps its lock or job until the lease ends, and the job's attempt is not counted.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * await smalti.close({ timeoutMs: 10_000 });
+   * ```
+   */
+  async close(options: CloseOptions = {}): Promise<void> {
+    checkOptions('close', options, CLOSE_OPTIONS);
+    const { timeoutMs = CLOSE_MS } =
+      options.timeoutMs === Number.POSITIVE_INFINITY ? options : readOptions('close', options, CLOSE_OPTIONS);
+    await this.#shutdown.close(timeoutMs);
+  }
+
+  #made<C extends object, Options extends object>(
+    what: string,
+    name: Name,
+    options: Options | undefined,
+    known: OptionNames<Options>,
+    make: (client: Backend, options: Options) => C,
+  ): C {
+    const where = `${what} ${toText(toStored(name, `the name of a ${what}`))}`;
+    const read = readOptions(where, options === undefined ? ({} as Options) : options, known);
+    return made(this.#client, where, (client) => make(client, read));
+  }
+}
+
+exemptFromProxies(Collections, RateLimiter, Topic, Lock, Held, WorkQueue, Job, DeadJobs, StoredSchedules);
+exemptFromProxies(
+  ClosableIterator,
+  ReplicatedCell,
+  ReplicatedMap,
+  ReplicatedOnce,
+  ReplicatedPriorityQueue,
+  ReplicatedSet,
+  ReplicatedVec,
+);

@@ -1,0 +1,57 @@
+/* Warnings about options that are valid, but do not do what their author probably expects. */
+import { effectiveTerms, type JobBackoff, type JobTerms, NO_TERMS } from '@smalti/keyspace/wire';
+import { type Subject, warnOnce } from '../../calls/warnings.ts';
+import type { JobOptions } from './job-options.ts';
+
+/** Every timestamp since 2001 is larger than this, which as a delay is 31 years. */
+const MIN_TIMESTAMP_MS = 1e12;
+
+/**
+ * Warns if the default of `maxDelayMs` shortens a delay before the job's attempts are used up.
+ *
+ * @param given the option as it was passed, and `stored` its stored form.
+ */
+export function warnOfCappedBackoff(
+  at: Subject,
+  given: JobOptions['backoff'],
+  stored: JobBackoff | null,
+  terms: JobTerms,
+): void {
+  if (stored === null || typeof given !== 'object' || given.maxDelayMs != null) return;
+  const { attempts } = effectiveTerms(terms, NO_TERMS);
+  if (stored.delayMs * 2 ** (attempts - 2) > stored.maxDelayMs)
+    warnOnce(
+      at,
+      'maxDelayMs',
+      () =>
+        `the backoff of ${stored.delayMs} ms stops doubling at ${stored.maxDelayMs} ms, the default of backoff.maxDelayMs; set maxDelayMs, which may be Infinity`,
+    );
+}
+
+export function warnOfTimestamp(at: Subject, delayMs: number, option = 'delayMs'): void {
+  if (delayMs >= MIN_TIMESTAMP_MS)
+    warnOnce(
+      at,
+      option,
+      () =>
+        `${option} is ${delayMs}, which is more than 30 years; if that is a timestamp, subtract Date.now()`,
+    );
+}
+
+const INEFFECTIVE = {
+  retryMs:
+    'both backoff and retryMs are set: backoff applies to the jobs that are put with it, and retryMs to the others; set only one',
+  timeLimitMs: 'timeLimitMs has no effect on a job from take(); use work(), or enforce the limit yourself',
+  backoff:
+    'job.retry() without a delay retries at once, and ignores backoff; pass the delay, or throw in work()',
+  negativeRetry:
+    'retryMs returned a negative number, which retries at once; to end a job without a retry, throw UnrecoverableError',
+  keepResultMs:
+    "the result of a job is dropped, because the job was put without keepResultMs; the option of the worker's queue does not apply, so set it for the producer",
+  result: 'the result of a job is dropped, because the job was put without keepResultMs',
+  limit: 'a limit is null, which leaves the stored limit as it is; pass false to remove the limit',
+};
+
+export function warnOfIneffective(at: Subject, option: keyof typeof INEFFECTIVE): void {
+  warnOnce(at, option, () => INEFFECTIVE[option]);
+}

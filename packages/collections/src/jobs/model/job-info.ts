@@ -1,0 +1,125 @@
+import { SmaltiError } from '@smalti/core';
+import {
+  createdAt,
+  type FailedAttemptView,
+  idOf,
+  type JobPage,
+  type JobState,
+  type JobView,
+  type KvResult,
+  shownId,
+} from '@smalti/keyspace/wire';
+import { dateOf } from '../../backend/keyspace-client.ts';
+import type { Backend } from '../../backend/state-view.ts';
+import { jsonIn, valuesOf } from '../../calls/results.ts';
+import { kindOf, toText } from '../../calls/stored-text.ts';
+import type { Values } from '../../keys/values.ts';
+import type { JobError } from './job-error.ts';
+
+export type { JobState };
+
+/** An attempt that has failed, and was followed by a retry. */
+export interface FailedAttempt {
+  readonly attempt: number;
+  readonly failedAt: Date;
+  /** The start of the error's name and message. */
+  readonly reason: string;
+}
+
+export function failedAttemptsOf(client: Backend, errors: readonly FailedAttemptView[]): FailedAttempt[] {
+  return errors.map(({ attempt, time, reason }) => ({
+    attempt,
+    failedAt: dateOf(client, time),
+    reason: toText(reason),
+  }));
+}
+
+/** The state of a job. */
+export interface JobStatus<R = unknown> {
+  readonly id: string;
+  readonly state: JobState;
+  /** How often the job was taken. */
+  readonly attempts: number;
+  /** How many of the job's attempts lost their lease. */
+  readonly lostLeases: number;
+  readonly priority: number;
+  readonly key?: string;
+  readonly createdAt: Date;
+  /** When a delayed job is due. */
+  readonly dueAt?: Date;
+  /** When the job completed, died or was cancelled. */
+  readonly endedAt?: Date;
+  /** The last value of `job.progress`, until the job ends. */
+  readonly progress?: unknown;
+  /** The value that the handler returned, if the job has completed. */
+  readonly result?: R;
+  /** Why a dead job was moved to the dead-letter queue, in one line. */
+  readonly reason?: string;
+  /** The error that a dead job's last attempt threw, if any. */
+  readonly error?: JobError;
+  /** The last ten failed attempts of a live or dead job that were followed by a retry, oldest first. */
+  readonly errors?: readonly FailedAttempt[];
+  /** True for a running job that was cancelled, until its handler has ended. */
+  readonly cancelling?: boolean;
+}
+
+/** The state of a job, with its data. */
+export interface JobInfo<V, R = unknown> extends JobStatus<R> {
+  /** The job's data. It is undefined after the job has completed or was cancelled, or if the queue's codec cannot decode it. */
+  readonly value: V | undefined;
+}
+
+/** Converts an id to its stored form. @throws SmaltiError `BAD_OPTION` */
+export function storedId(where: string, id: string | null): string {
+  const stored = idOf(id?.toString?.() ?? '');
+  if (stored !== null) return stored;
+  const text = `${where}: invalid job id ${typeof id === 'string' || id == null ? JSON.stringify(id) : `(${kindOf(id)})`}; expected one such as 1798140000000000-0`;
+  throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
+}
+
+/** Reads the result of `getjobs` or `listjobs`. */
+export function pageOf(result: KvResult): JobPage & { readonly payloads: readonly (string | null)[] } {
+  const [page = result, payloads = result] = result.kind === 'results' ? result.results : [];
+  return { ...jsonIn<JobPage>(page), payloads: valuesOf(payloads) };
+}
+
+export function statusOf<R>(client: Backend, view: JobView): JobStatus<R> {
+  const { id, state, attempt, lostLeases, priority, key, at, progress, result, reason, error } = view;
+  return {
+    id: shownId(id),
+    state,
+    attempts: attempt,
+    lostLeases,
+    priority,
+    ...(key === '' ? {} : { key: toText(key) }),
+    createdAt: dateOf(client, createdAt(id)),
+    ...(at === undefined ? {} : { [state === 'delayed' ? 'dueAt' : 'endedAt']: dateOf(client, at) }),
+    ...(progress === undefined ? {} : { progress: storedJson(progress) }),
+    ...(result ? { result: storedJson(result) as R } : {}),
+    ...(reason === undefined ? {} : { reason: toText(reason) }),
+    ...(error ? { error: storedJson(error) as JobError } : {}),
+    ...(view.errors ? { errors: failedAttemptsOf(client, view.errors) } : {}),
+    ...(view.isCancelling ? { cancelling: true } : {}),
+  };
+}
+
+/**
+ * Returns undefined if there is no payload, or if the codec rejects it. One undecodable job must not prevent the other jobs from being
+ * listed.
+ */
+export function decodedValue<V>(values: Values<V>, payload: string | null | undefined): V | undefined {
+  try {
+    return payload == null ? undefined : values.fromStored(payload);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Parses JSON that another process has stored. Returns undefined if it is empty or invalid. */
+export function storedJson(stored: string): unknown {
+  try {
+    return JSON.parse(toText(stored));
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,214 @@
+import type { OptionNames } from '@smalti/core';
+import {
+  type JobBackoff,
+  type JobExtras,
+  type JobTerms,
+  MAX_PRIORITY,
+  NO_EXTRAS,
+  NO_TERMS,
+} from '@smalti/keyspace/wire';
+import {
+  CALL_OPTIONS,
+  type CallOptions,
+  VALUE_OPTIONS,
+  type ValueOptions,
+} from '../../backend/keyspace-client.ts';
+import { badOption, readOptions, toNumber, wholeNumber } from '../../calls/option-checks.ts';
+import type { Name } from '../../calls/stored-text.ts';
+import type { JobTelemetry } from './tracing.ts';
+
+/** An exponential backoff. */
+export interface Backoff {
+  /** The delay after the first failure, in milliseconds. It doubles with each further failure, up to `maxDelayMs`. */
+  readonly delayMs: number;
+  /** The delay stops doubling here. With `Infinity` it never stops. Default: five minutes, and at least `delayMs`. */
+  readonly maxDelayMs?: number;
+  /** Each delay is shortened by a random amount of up to this fraction, from 0 to 1. Default 0. */
+  readonly jitter?: number;
+}
+
+/**
+ * How a job is run. Options that the producer sets, on its queue or on `put`, are stored with the job. The options of the worker's queue apply
+ * where the producer has set none.
+ */
+export interface JobOptions {
+  /**
+   * A worker keeps a job for this many milliseconds without extending the lease; after that another worker can take it. `work` extends
+   * the lease for as long as the handler runs. If both the producer and the worker set this option, the longer lease applies. Default
+   * 30,000.
+   */
+  readonly leaseMs?: number;
+  /** A job moves to the dead-letter queue when it has failed this often. Lost leases and shutdowns do not count. Default 5. */
+  readonly attempts?: number;
+  /**
+   * A job moves to the dead-letter queue when its lease has run out this often, as it does when the worker crashes. With 1, a job is not run
+   * again after a crash. Default: `attempts`, and at least 4.
+   */
+  readonly maxLostLeases?: number;
+  /** The delay before `work` retries a failed job: a fixed number of milliseconds, or an exponential backoff. Default: the worker's `retryMs`. */
+  readonly backoff?: number | Backoff;
+  /** An attempt in `work` fails if it takes longer than this many milliseconds, and `job.signal` aborts. Default: no limit. */
+  readonly timeLimitMs?: number;
+}
+
+/** The options that only a producer sets, on its queue or on `put`. */
+export interface ProducerOptions {
+  /** Jobs with a higher priority are taken first, from 0 to 1,023. Default 0. */
+  readonly priority?: number;
+  /**
+   * The job's outcome is retained for this many milliseconds after the job has completed or was cancelled. `WorkQueue.result` works only
+   * if the outcome is retained. Default 0.
+   */
+  readonly keepResultMs?: number;
+}
+
+const MIN_LEASE_MS = 100;
+/** The stored form of a `maxDelayMs` of `Infinity`: a century. */
+const UNLIMITED_DELAY_MS = 100 * 365 * 86_400_000;
+export const MAX_COUNT = 2 ** 32 - 1;
+export const DEFAULT_BACKOFF: JobBackoff = { delayMs: 1_000, maxDelayMs: 300_000, jitterPercent: 0 };
+
+type StoredOptions = JobTerms & JobExtras;
+type GivenOptions = Required<JobOptions & ProducerOptions>;
+
+/** One row for each option that is stored with a job. An option that lacks a row, a stored field or a documented type does not compile. */
+const STORED_OPTIONS: {
+  readonly [Name in keyof StoredOptions | keyof GivenOptions]: {
+    /** `producer` if a worker or a schedule cannot set the option. */
+    readonly setBy: Name extends keyof ProducerOptions ? 'producer' : 'anyone';
+    /** Validates the option, and returns its stored form. */
+    parse(where: string, option: string, value: GivenOptions[Name]): StoredOptions[Name];
+  };
+} = {
+  leaseMs: { setBy: 'anyone', parse: (...given) => milliseconds(...given, MIN_LEASE_MS) },
+  attempts: { setBy: 'anyone', parse: countOf },
+  maxLostLeases: { setBy: 'anyone', parse: countOf },
+  backoff: { setBy: 'anyone', parse: (where, _, value) => backoffOf(where, value) },
+  timeLimitMs: { setBy: 'anyone', parse: (...given) => milliseconds(...given, 1) },
+  priority: { setBy: 'producer', parse: priorityOf },
+  keepResultMs: { setBy: 'producer', parse: (...given) => milliseconds(...given, 0) },
+};
+
+function optionsSetBy(setBy: 'producer' | 'anyone'): object {
+  const rows = Object.entries(STORED_OPTIONS).filter(([, row]) => row.setBy === setBy);
+  return Object.fromEntries(rows.map(([name]) => [name, true]));
+}
+
+export const JOB_OPTIONS = optionsSetBy('anyone') as OptionNames<JobOptions>;
+export const PRODUCER_OPTIONS = optionsSetBy('producer') as OptionNames<ProducerOptions>;
+
+/** The options of a job queue. */
+export interface WorkQueueOptions<V> extends ValueOptions<V>, JobOptions, ProducerOptions {
+  /** The module `@opentelemetry/api`. Jobs then carry the trace context of their `put`, and `work` runs each attempt in a span below it. */
+  readonly telemetry?: JobTelemetry;
+}
+
+export const WORK_QUEUE_OPTIONS: OptionNames<WorkQueueOptions<unknown>> = {
+  ...VALUE_OPTIONS,
+  ...JOB_OPTIONS,
+  ...PRODUCER_OPTIONS,
+  telemetry: true,
+};
+
+/** A key of 1 to 256 bytes, or a function that returns such a key for each value. */
+export type JobKey<V> = Name | ((value: V) => Name);
+
+/** The options of `put` and `putAll`. */
+export interface PutOptions<V = unknown> extends CallOptions, JobOptions, ProducerOptions {
+  /** The jobs can be taken after this many milliseconds. Default 0. */
+  readonly delayMs?: number;
+  /** The jobs can be taken from this date on: a `Date`, milliseconds since 1970, or an ISO text with a time zone. A past date means now. */
+  readonly runAt?: Date | number | string;
+  /**
+   * The job is due this many milliseconds after the last put with its `dedupKey`, and has the value and options of that put. It holds the
+   * key until it starts, so a put during a run adds another job.
+   */
+  readonly debounceMs?: number;
+  /** Jobs with the same key, such as a tenant, run one at a time and in order. The queue's `keyConcurrency` allows more at a time. */
+  readonly key?: JobKey<V>;
+  /** The job is not added while another job holds the same deduplication key. A `putAll` of several values needs a function. */
+  readonly dedupKey?: JobKey<V>;
+  /**
+   * A job holds its deduplication key until it has `finished` (completed, died or was cancelled), until it has `started`, or for a
+   * number of milliseconds whatever happens to the job. Default `finished`.
+   */
+  readonly dedupUntil?: 'finished' | 'started' | { readonly afterMs: number };
+}
+
+export const PUT_OPTIONS: OptionNames<PutOptions> = {
+  ...CALL_OPTIONS,
+  ...JOB_OPTIONS,
+  ...PRODUCER_OPTIONS,
+  delayMs: true,
+  runAt: true,
+  debounceMs: true,
+  key: true,
+  dedupKey: true,
+  dedupUntil: true,
+};
+
+/** Checks the options, and takes those that are not given from `base`. @throws SmaltiError `BAD_OPTION` */
+export function jobTermsOf(where: string, options: JobOptions, base = NO_TERMS): JobTerms {
+  return storedOptions(where, options, base);
+}
+
+/**
+ * Like {@link jobTermsOf}, for the options that need state machine version 4. If none of those options is set, it returns the
+ * `NO_EXTRAS` object itself.
+ */
+export function jobExtrasOf(
+  where: string,
+  options: JobOptions & ProducerOptions,
+  base = NO_EXTRAS,
+): JobExtras {
+  const extras = storedOptions(where, options, base);
+  return Object.values(extras).some(Boolean) ? extras : NO_EXTRAS;
+}
+
+/** Returns `base` with the options that are given in place of its own. */
+function storedOptions<Stored extends Partial<StoredOptions>>(
+  where: string,
+  options: Partial<GivenOptions>,
+  base: Stored,
+): Stored {
+  const stored: Record<string, unknown> = { ...base };
+  for (const name of Object.keys(base) as (keyof StoredOptions)[]) {
+    const value = options[name];
+    if (value !== undefined) stored[name] = STORED_OPTIONS[name].parse(where, name, value as never);
+  }
+  return stored as Stored;
+}
+
+function countOf(where: string, option: string, value: number): number {
+  return wholeNumber(where, option, Math.min(value, MAX_COUNT), 1);
+}
+
+function priorityOf(where: string, option: string, value: number): number {
+  const priority = wholeNumber(where, option, toNumber(where, option, value), 0);
+  if (priority > MAX_PRIORITY) throw badOption(where, option, value, `at most ${MAX_PRIORITY}`);
+  return priority;
+}
+
+function backoffOf(where: string, backoff: number | Backoff): JobBackoff {
+  if (typeof backoff !== 'object') {
+    const delayMs = milliseconds(where, 'backoff', backoff, 0);
+    return { delayMs, maxDelayMs: delayMs, jitterPercent: 0 };
+  }
+  const read = readOptions(`${where}: backoff`, backoff, { delayMs: true, maxDelayMs: true, jitter: true });
+  const delayMs = milliseconds(where, 'backoff.delayMs', read.delayMs, 0);
+  const { maxDelayMs = Math.max(delayMs, DEFAULT_BACKOFF.maxDelayMs), jitter = 0 } = read;
+  if (!(jitter >= 0 && jitter <= 1)) throw badOption(where, 'backoff.jitter', jitter, 'a number from 0 to 1');
+  return {
+    delayMs,
+    maxDelayMs:
+      Number(maxDelayMs) === Number.POSITIVE_INFINITY
+        ? Math.max(delayMs, UNLIMITED_DELAY_MS)
+        : milliseconds(where, 'backoff.maxDelayMs', maxDelayMs, delayMs),
+    jitterPercent: Math.round(100 * jitter),
+  };
+}
+
+/** Checks a duration, and rounds it up. @throws SmaltiError `BAD_OPTION` */
+export function milliseconds(where: string, option: string, value: unknown, min: number): number {
+  return wholeNumber(where, option, Math.ceil(toNumber(where, option, value)), min);
+}

@@ -1,0 +1,194 @@
+import {
+  type JobExtras,
+  type JobTerms,
+  type KvPlainCommand,
+  type KvResult,
+  MAX_JOB_KEY_BYTES,
+  NO_EXTRAS,
+  shownId,
+} from '@smalti/keyspace/wire';
+import type { Changed } from '../../backend/keyspace-client.ts';
+import { badOption } from '../../calls/option-checks.ts';
+import { integerOf } from '../../calls/results.ts';
+import { toStored } from '../../calls/stored-text.ts';
+import { warnOfAccidentalKey, warnOnce } from '../../calls/warnings.ts';
+import type { StoredKey } from '../../keys/stored-key.ts';
+import { warnOfCappedBackoff, warnOfTimestamp } from './ineffective-options.ts';
+import {
+  type JobKey,
+  type JobOptions,
+  jobExtrasOf,
+  jobTermsOf,
+  milliseconds,
+  type PutOptions,
+} from './job-options.ts';
+import { hasVersion5 } from './queue-state.ts';
+import type { JobTracing } from './tracing.ts';
+
+/** The result of `put`. `changed` is false for a duplicate, and true if `debounceMs` has replaced the value of a job. */
+export interface PutResult extends Changed {
+  /** The id of the job, or of the earlier job that it duplicates. It is null only during a rolling upgrade from state machine version 3. */
+  readonly id: string | null;
+}
+
+/** The result of `putAll`. `changed` is true if at least one job was added. */
+export interface PutAllResult extends Changed {
+  /** One id for each value, as in {@link PutResult}. It is null only during a rolling upgrade from state machine version 3. */
+  readonly ids: readonly string[] | null;
+  /** The positions of the values that were not added, because an earlier job or an earlier value of this call holds their `dedupKey`. */
+  readonly duplicates: readonly number[];
+}
+
+/** The options of a queue, which apply where a put sets none. */
+export interface PutDefaults {
+  readonly terms: JobTerms;
+  readonly extras: JobExtras;
+  /** The option as it was passed. */
+  readonly backoff: JobOptions['backoff'];
+  readonly tracing: JobTracing | null;
+}
+
+/** Each of these options decides when a job is due, or how long it holds its key, so it cannot be combined with the listed ones. */
+const EXCLUDED = { runAt: ['delayMs'], debounceMs: ['delayMs', 'runAt', 'dedupUntil'] } as const;
+/** A smaller `runAt` would be before 1973, so it is probably in seconds, or a delay. */
+const MIN_RUN_AT_MS = 1e11;
+/** A greater `runAt` would be after the year 5000, so it is probably in microseconds. */
+const MAX_RUN_AT_MS = 1e14;
+const ISO_DATE = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d+)?)? ?(Z|[+-]\d\d:?\d\d)$/i;
+
+const SHARED_KEY_EFFECTS = {
+  key: 'unrelated jobs may wait for each other',
+  dedupKey: 'unrelated jobs may be dropped as duplicates',
+};
+
+/**
+ * Checks the options of a put, and returns the function that builds its command. Older state machine versions refuse `addjobs` and `enqueue`,
+ * so those commands are used only if an option needs them.
+ *
+ * @throws SmaltiError `BAD_OPTION`
+ */
+export function putCommand<V>(
+  at: StoredKey,
+  values: readonly V[],
+  options: PutOptions<V>,
+  defaults: PutDefaults,
+): (payloads: readonly string[]) => KvPlainCommand {
+  const { where } = at;
+  for (const option of ['runAt', 'debounceMs'] as const) {
+    const other =
+      options[option] === undefined
+        ? undefined
+        : EXCLUDED[option].find((name) => options[name] !== undefined);
+    if (other !== undefined) throw badOption(where, other, options[other], `omitted if ${option} is given`);
+  }
+  const replaces = options.debounceMs !== undefined;
+  const common = {
+    name: at.key,
+    delay: milliseconds(
+      where,
+      replaces ? 'debounceMs' : 'delayMs',
+      options.debounceMs ?? options.delayMs ?? 0,
+      0,
+    ),
+    terms: jobTermsOf(where, options, defaults.terms),
+  };
+  const extras = jobExtrasOf(where, options, defaults.extras);
+  const keys = keysOf(at, 'key', options.key, values);
+  const dedupKeys = keysOf(at, 'dedupKey', options.dedupKey, values);
+  const dedup = dedupOf(at, replaces ? 'started' : options.dedupUntil);
+  if ((replaces || options.dedupUntil !== undefined) && options.dedupKey === undefined)
+    throw badOption(where, 'dedupKey', undefined, `given with ${replaces ? 'debounceMs' : 'dedupUntil'}`);
+  if (dedupKeys.length > 1 && typeof options.dedupKey !== 'function') {
+    const expected = `a function that returns a key for each value: one key for ${values.length} values would drop all but the first`;
+    throw badOption(where, 'dedupKey', options.dedupKey, expected);
+  }
+  if (dedupKeys.length > 1 && dedupKeys.every((key) => key === dedupKeys[0]))
+    warnOnce(
+      at,
+      'batch',
+      () =>
+        `dedupKey returned the same key for all ${values.length} values of a putAll, so at most the ${replaces ? 'last' : 'first'} is added`,
+    );
+  warnOfTimestamp(at, common.delay);
+  warnOfCappedBackoff(at, options.backoff ?? defaults.backoff, extras.backoff, common.terms);
+  const runAt = options.runAt === undefined ? null : runAtOf(where, options.runAt);
+  const trace = defaults.tracing !== null && hasVersion5(at.client) ? defaults.tracing.capture() : '';
+  if (runAt !== null || replaces || trace !== '') {
+    // The node draws the random part of the ids.
+    const added = { at: runAt, replaces, trace, random: '' };
+    return (payloads) => ({
+      op: 'enqueue',
+      ...common,
+      extras,
+      ...dedup,
+      keys,
+      dedupKeys,
+      payloads,
+      ...added,
+    });
+  }
+  if (extras === NO_EXTRAS && keys.length === 0 && dedupKeys.length === 0)
+    return (payloads) => ({ op: 'putjobs', ...common, payloads });
+  return (payloads) => ({ op: 'addjobs', ...common, extras, ...dedup, keys, dedupKeys, payloads });
+}
+
+function runAtOf(where: string, given: Date | number | string): number {
+  const text = typeof given === 'string' ? given.trim() : '';
+  const ms = ISO_DATE.test(text) ? parseDate(text) : Number(given);
+  const isDate = typeof given === 'object' && !Array.isArray(given);
+  if ((isDate || ms >= MIN_RUN_AT_MS) && ms <= MAX_RUN_AT_MS) return Math.max(0, Math.ceil(ms));
+  const expected =
+    'a valid Date, milliseconds since 1970, or an existing date with a time zone such as 2027-01-31T09:00:00Z; for a delay, use delayMs';
+  throw badOption(where, 'runAt', given, expected);
+}
+
+/** `Date.parse` would turn 31 April into 1 May. */
+function parseDate(text: string): number {
+  const day = text.slice(0, 10);
+  return new Date(day).toJSON()?.startsWith(day) ? Date.parse(text) : Number.NaN;
+}
+
+function keysOf<V>(
+  at: StoredKey,
+  option: keyof typeof SHARED_KEY_EFFECTS,
+  given: JobKey<V> | undefined,
+  values: readonly V[],
+): string[] {
+  if (given === undefined) return [];
+  const { where } = at;
+  return values.map((value) => {
+    const key = toStored(typeof given === 'function' ? given(value) : given, `${where}: ${option}`);
+    warnOfAccidentalKey(at, option, key, SHARED_KEY_EFFECTS[option]);
+    if (key.length > 0 && key.length <= MAX_JOB_KEY_BYTES) return key;
+    throw badOption(where, `the length of ${option}`, key.length, `from 1 to ${MAX_JOB_KEY_BYTES} bytes`);
+  });
+}
+
+function dedupOf(at: StoredKey, until: PutOptions['dedupUntil'] = 'finished') {
+  const { where } = at;
+  if (until === 'finished' || until === 'started') return { dedupUntil: until, dedupMs: null };
+  if (typeof until !== 'object')
+    throw badOption(where, 'dedupUntil', until, "'finished', 'started' or { afterMs }");
+  const dedupMs = milliseconds(where, 'dedupUntil.afterMs', until.afterMs, 1);
+  const unknown = Object.keys(until).find((name) => name !== 'afterMs');
+  if (unknown !== undefined)
+    warnOnce(at, 'dedupUntil', () => `dedupUntil.${unknown} is unknown, and has no effect`);
+  return { dedupUntil: 'finished', dedupMs } as const;
+}
+
+/** Reads the result of `enqueue`, of `addjobs`, of `putjobs` or of its fallback `put`. Within a transaction the result is a placeholder. */
+export function putResultOf(result: KvResult, count: number): Omit<PutAllResult, 'at'> {
+  if (result.kind === 'value')
+    return {
+      changed: true,
+      ids: Array.from({ length: count }, (_, place) => `${result.value}-${place}`),
+      duplicates: [],
+    };
+  if (result.kind !== 'scored') return { changed: integerOf(result) > 0, ids: null, duplicates: [] };
+  const members = result.members.filter((each) => each !== null);
+  return {
+    changed: members.some(({ score }) => score === 1),
+    ids: members.map(({ member }) => shownId(member)),
+    duplicates: members.flatMap(({ score }, place) => (score === 1 ? [] : [place])),
+  };
+}

@@ -1,0 +1,188 @@
+import { type OptionNames, SmaltiError } from '@smalti/core';
+import type { KvPlainCommand, KvResult } from '@smalti/keyspace/wire';
+import { CALL_OPTIONS, type CallOptions, type Changed } from '../../backend/keyspace-client.ts';
+import { badOption, readOptions, toBoolean, toNumber } from '../../calls/option-checks.ts';
+import { integerOf, isFinal } from '../../calls/results.ts';
+import type { StoredKey } from '../../keys/stored-key.ts';
+import { type RateLimit, rateLimitOf } from '../../rate-limits/rate-limiter.ts';
+import { Deadline } from '../../waiting/deadline.ts';
+import { RETRY_MS } from '../worker/taker.ts';
+import { warnOfTimestamp } from './ineffective-options.ts';
+import { MAX_COUNT, milliseconds } from './job-options.ts';
+
+/** Limits that apply to all workers of a queue together. They are stored in the group, and a limit that is not given keeps its value. */
+export interface QueueLimits {
+  /** At most `limit` jobs start within any `windowMs`. `false` removes the limit. */
+  readonly rateLimit?: RateLimit | false;
+  /** How many jobs with the same `key` run at a time. Initially 1, which also keeps them in order. */
+  readonly keyConcurrency?: number;
+  /** How many jobs of the queue run at a time. `false` removes the limit. */
+  readonly queueConcurrency?: number | false;
+  /** At most `limit` jobs with the same `key` start within any `windowMs`. `false` removes the limit. */
+  readonly keyRateLimit?: RateLimit | false;
+  /** Dead jobs beyond these limits are deleted, oldest first. `false` removes the limits, so that all are retained. */
+  readonly keepDead?: DeadJobRetention | false;
+}
+
+/** How long dead jobs are retained, and how many. A limit that is left out does not apply. */
+export interface DeadJobRetention {
+  readonly maxAgeMs?: number;
+  readonly maxJobs?: number;
+}
+
+export const QUEUE_LIMITS: OptionNames<QueueLimits> = {
+  rateLimit: true,
+  keyConcurrency: true,
+  queueConcurrency: true,
+  keyRateLimit: true,
+  keepDead: true,
+};
+
+/** The options of `pause`. */
+export interface PauseOptions extends CallOptions {
+  /** The queue resumes by itself after this many milliseconds, unless it is paused for longer. Default: it stays paused until `resume`. */
+  readonly forMs?: number;
+}
+
+/** The argument of `configure`. */
+export interface QueueSettings extends QueueLimits {
+  /** Whether the queue records events. `events()` turns this on. */
+  readonly events?: boolean;
+}
+
+type Configure = Extract<KvPlainCommand, { readonly op: 'configure' }>;
+type SetLimits = Extract<KvPlainCommand, { readonly op: 'setlimits' }>;
+
+/** @throws SmaltiError `BAD_OPTION` */
+export function configureCommand(
+  at: StoredKey,
+  { rateLimit, keyConcurrency, events }: QueueSettings,
+  paused: boolean | null = null,
+): Configure {
+  return {
+    op: 'configure',
+    name: at.key,
+    paused,
+    events: events === undefined ? null : toBoolean(at.where, 'events', events),
+    keyConcurrency: keyConcurrency === undefined ? null : countOf(at, 'keyConcurrency', keyConcurrency, 1),
+    rate: rateOf(at, 'rateLimit', rateLimit),
+  };
+}
+
+function setLimitsCommand(at: StoredKey, limits: QueueLimits, pauseMs: number | null = null): SetLimits {
+  const { queueConcurrency: slots, keyRateLimit, keepDead } = limits;
+  const isUnlimited = slots === false || Number(slots) === Number.POSITIVE_INFINITY;
+  return {
+    op: 'setlimits',
+    name: at.key,
+    pauseMs,
+    queueConcurrency:
+      slots === undefined ? null : isUnlimited ? 0 : countOf(at, 'queueConcurrency', slots, 1),
+    keyRate: rateOf(at, 'keyRateLimit', keyRateLimit),
+    keepDead: keepDead === undefined ? null : retentionOf(at, keepDead),
+  };
+}
+
+/**
+ * Returns the commands that store the settings that are given. The one that needs the newer state machine version comes first, so that an
+ * older group stores nothing.
+ *
+ * @throws SmaltiError `BAD_OPTION`
+ */
+export function settingsCommands(at: StoredKey, settings: QueueSettings): readonly (Configure | SetLimits)[] {
+  const setsAny = ({ op, name, ...fields }: Configure | SetLimits) =>
+    Object.values(fields).some((each) => each !== null);
+  return [setLimitsCommand(at, settings), configureCommand(at, settings)].filter(setsAny);
+}
+
+function countOf(at: StoredKey, option: string, value: unknown, min: number): number {
+  return at.whole(option, Math.min(toNumber(at.where, option, value), MAX_COUNT), min);
+}
+
+function rateOf(at: StoredKey, option: string, given: RateLimit | false | undefined) {
+  if (given === undefined) return null;
+  const { limit, windowMs } =
+    given === false ? { limit: 0, windowMs: 1 } : rateLimitOf(`${at.where}: ${option}`, given);
+  return [limit, windowMs] as const;
+}
+
+function retentionOf(at: StoredKey, given: DeadJobRetention | false): SetLimits['keepDead'] {
+  if (given === false) return [0, null];
+  const read =
+    typeof given === 'object'
+      ? readOptions(`${at.where}: keepDead`, given, { maxAgeMs: true, maxJobs: true })
+      : {};
+  const { maxAgeMs, maxJobs } = read;
+  if (maxAgeMs === undefined && maxJobs === undefined)
+    throw badOption(
+      at.where,
+      'keepDead',
+      given,
+      '{ maxAgeMs }, { maxJobs } or both, or false to retain all dead jobs',
+    );
+  const isLimit = (value: unknown): boolean =>
+    value !== undefined && Number(value) !== Number.POSITIVE_INFINITY;
+  return [
+    isLimit(maxAgeMs) ? milliseconds(at.where, 'keepDead.maxAgeMs', maxAgeMs, 1) : 0,
+    isLimit(maxJobs) ? countOf(at, 'keepDead.maxJobs', maxJobs, 0) : null,
+  ];
+}
+
+/** Sends the commands one after another. Without any, it changes nothing. */
+export async function configure(
+  at: StoredKey,
+  commands: readonly (Configure | SetLimits)[],
+  options: CallOptions,
+): Promise<Changed> {
+  let [index, changed] = [0, false];
+  for (const command of commands.length > 0 ? commands : [configureCommand(at, {})]) {
+    const { result, at: placed } = await at.execute(command, options);
+    index = placed.index;
+    changed ||= command.op === 'configure' ? configuredIn(result).changed : integerOf(result) === 1;
+  }
+  return { at: index, changed };
+}
+
+export async function pause(at: StoredKey, options: PauseOptions): Promise<Changed> {
+  const { forMs, ...call } = at.options(options, { ...CALL_OPTIONS, forMs: true });
+  // A missing header of an HTTP response must not pause the queue for good.
+  if (forMs === undefined && !(options != null && 'forMs' in options))
+    return await configure(at, [configureCommand(at, {}, true)], call);
+  const pauseMs = Math.ceil(Math.max(1, toNumber(at.where, 'forMs', forMs)));
+  warnOfTimestamp(at, pauseMs, 'forMs');
+  return await configure(at, [setLimitsCommand(at, {}, at.whole('forMs', pauseMs))], call);
+}
+
+export function configuredIn(result: KvResult): { readonly changed: boolean; readonly lastSequence: number } {
+  const [changed, lastSequence = 0] = result.kind === 'results' ? result.results.map(integerOf) : [];
+  return { changed: changed === 1, lastSequence };
+}
+
+/**
+ * Sends an idempotent command until the group has applied it, and logs the first failure. It keeps retrying while the group still runs an
+ * older state machine version. If the process exited instead, it would halt the rolling upgrade that it is waiting for.
+ *
+ * @param build is called for each try.
+ * @param what the action, as the phrase that follows "cannot" in messages.
+ * @throws SmaltiError `ABORTED`, or any error that retrying would not fix.
+ */
+export async function sendUntilApplied(
+  at: StoredKey,
+  build: () => KvPlainCommand,
+  what: string,
+  signal: AbortSignal | undefined,
+): Promise<KvResult> {
+  const options = signal === undefined ? {} : { signal };
+  for (let isLogged = false; ; isLogged = true) {
+    try {
+      return (await at.execute(build(), options)).result;
+    } catch (error) {
+      const lacksVersion =
+        error instanceof SmaltiError && error.code === 'REJECTED' && / needs version \d/.test(error.message);
+      if (isFinal(error) && !lacksVersion) throw error;
+      if (!isLogged)
+        at.client.logger.warn(`${at.where}: could not ${what}, and will retry: ${(error as Error).message}`);
+      await new Deadline(at.client.clock, options, String).wait(RETRY_MS);
+    }
+  }
+}

@@ -1,0 +1,169 @@
+import { SmaltiError } from '@smalti/core';
+import { type JobView, shownId } from '@smalti/keyspace/wire';
+import type { CallOptions } from '../../backend/keyspace-client.ts';
+import { viewOf } from '../../backend/local-view.ts';
+import { isFinal } from '../../calls/results.ts';
+import { toText } from '../../calls/stored-text.ts';
+import type { StoredKey } from '../../keys/stored-key.ts';
+import { aborting, Deadline, firstOf, Notifier } from '../../waiting/deadline.ts';
+import { RETRY_MS } from '../worker/taker.ts';
+import { pageOf, storedJson } from './job-info.ts';
+
+/** The options of `result`. Without `timeoutMs` it waits for as long as the job takes. */
+export interface ResultOptions extends CallOptions {
+  /** Called when the job's progress has changed. Values that are quickly replaced may be skipped. */
+  readonly onProgress?: (progress: unknown) => void;
+}
+
+const IDS_PER_QUERY = 1_000;
+/**
+ * Every change of the queue makes this process look up all awaited jobs. To limit the load, the process then pauses. The pause in
+ * milliseconds is the number of jobs divided by this constant.
+ */
+const IDS_PER_PAUSE_MS = 50;
+
+/** The fields of a job whose changes concern its waiters. A debounced put can change `keepsResult`. */
+const SHOWN_FIELDS = ['state', 'progress', 'keepsResult'] as const;
+
+interface Waiter {
+  readonly id: string;
+  readonly changed: Notifier;
+  /** Null if the job was not found, and undefined before the first lookup. */
+  view?: JobView | null;
+  failure?: unknown;
+}
+
+/**
+ * The calls in one process that await job results from one queue. They share one subscription to the queue's changes, and their jobs are
+ * looked up in batches.
+ */
+export class ResultWaiters {
+  readonly #at: StoredKey;
+  readonly #emptied: () => void;
+  readonly #waiters = new Set<Waiter>();
+  readonly #woken = new Notifier();
+  #isStale = false;
+  #isFollowing = false;
+
+  constructor(at: StoredKey, emptied: () => void) {
+    this.#at = at;
+    this.#emptied = emptied;
+  }
+
+  async wait(id: string, options: ResultOptions): Promise<unknown> {
+    const job = `${this.#at.where}: job ${shownId(id)}`;
+    const deadline = new Deadline(
+      this.#at.client.clock,
+      options,
+      (ms) => `${job} has not ended within ${ms} ms`,
+    );
+    const waiter: Waiter = { id, changed: new Notifier() };
+    this.#waiters.add(waiter);
+    this.#markStale();
+    if (!this.#isFollowing) void this.#follow();
+    try {
+      for (let progress: string | undefined; ; ) {
+        const { view } = waiter;
+        if (waiter.failure !== undefined) throw waiter.failure;
+        if (view?.state === 'completed' && view.result !== undefined) return storedJson(view.result);
+        if (view !== undefined) checkAwaitable(job, view);
+        if (view?.progress !== undefined && view.progress !== progress)
+          options.onProgress?.(storedJson(view.progress));
+        progress = view?.progress;
+        await deadline.wait(Number.POSITIVE_INFINITY, waiter.changed.listen).catch((error) => {
+          // An outcome that has arrived together with the timeout still counts.
+          if (waiter.view === view) throw error;
+        });
+      }
+    } finally {
+      this.#waiters.delete(waiter);
+      this.#woken.notify();
+    }
+  }
+
+  #markStale(): void {
+    this.#isStale = true;
+    this.#woken.notify();
+  }
+
+  /** Subscribes to the queue's changes before the first lookup, so that no change is missed between the two. It never rejects. */
+  async #follow(): Promise<void> {
+    const { client, key: name } = this.#at;
+    this.#isFollowing = true;
+    const ends: (() => void)[] = [];
+    try {
+      const observation = viewOf(client).observe({ op: 'getjobs', name, ids: [], values: false });
+      const markStale = (): void => this.#markStale();
+      ends.push(observation.changed(markStale), aborting(client.ended)(markStale), () => observation.close());
+      while (this.#waiters.size > 0) {
+        observation.current();
+        this.#isStale = false;
+        const pauseMs = await this.#lookUp();
+        if (pauseMs >= 1) await firstOf(client.clock, pauseMs, aborting(client.ended));
+        await this.#woken.until(client.clock, () => this.#isStale || this.#waiters.size === 0);
+      }
+    } catch (error) {
+      for (const waiter of this.#waiters) {
+        waiter.failure = error;
+        waiter.changed.notify();
+      }
+    }
+    for (const end of ends) end();
+    this.#emptied();
+  }
+
+  /** Updates all waiters, and returns how long to pause afterwards. @throws any error that retrying would not fix. */
+  async #lookUp(): Promise<number> {
+    const waiters = [...this.#waiters];
+    // The first lookup of a job is linearizable, because a stale replica may lack a new job. Later reads can be weak, since they are at
+    // least as new as that lookup.
+    let consistency: 'strong' | 'weak' = waiters.some(({ view }) => view === undefined) ? 'strong' : 'weak';
+    try {
+      for (let from = 0; from < waiters.length; consistency = 'weak') {
+        const ids = waiters.slice(from, from + IDS_PER_QUERY).map(({ id }) => id);
+        const query = { op: 'getjobs', name: this.#at.key, ids: [...new Set(ids)], values: false } as const;
+        const { jobs, next } = pageOf((await this.#at.query(query, { consistency })).result);
+        const views = new Map(jobs.map((view) => [view.id, view]));
+        const end = from + (next === null ? ids.length : ids.indexOf(next));
+        for (const waiter of waiters.slice(from, end)) update(waiter, views.get(waiter.id) ?? null);
+        from = end;
+      }
+      return this.#waiters.size / IDS_PER_PAUSE_MS;
+    } catch (error) {
+      if (isFinal(error)) throw error;
+      this.#isStale = true;
+      return RETRY_MS;
+    }
+  }
+}
+
+function update(waiter: Waiter, view: JobView | null): void {
+  const { view: before } = waiter;
+  if (view !== null && SHOWN_FIELDS.every((field) => view[field] === before?.[field])) return;
+  waiter.view = view;
+  waiter.changed.notify();
+}
+
+/** @throws SmaltiError `REJECTED` if waiting longer cannot yield a result. */
+function checkAwaitable(job: string, view: JobView | null): void {
+  const refusal = (reason: string, text: string, cause?: unknown): SmaltiError =>
+    new SmaltiError('REJECTED', `${job} ${text}`, {
+      details: { reason },
+      ...(cause === undefined ? {} : { cause }),
+    });
+  if (view === null)
+    throw refusal(
+      'not-found',
+      'was not found: it does not exist, or its outcome is not retained (see keepResultMs)',
+    );
+  if (view.state === 'dead')
+    throw refusal('dead', `is dead: ${toText(view.reason ?? '')}`, storedJson(view.error ?? ''));
+  if (view.state === 'cancelled') throw refusal('cancelled', 'was cancelled');
+  if (view.state === 'completed')
+    throw refusal('result-dropped', 'has completed, but its result could not be stored');
+  if (!view.keepsResult)
+    throw refusal(
+      'not-retained',
+      'keeps no result: pass the option keepResultMs when you put the job, also in each put that debounces it',
+    );
+}

@@ -1,0 +1,69 @@
+/* The calls that look up, cancel and remove jobs from outside their handlers. */
+import type { OptionNames } from '@smalti/core';
+import {
+  CALL_OPTIONS,
+  type CallOptions,
+  type Changed,
+  callOf,
+  type ReadOptions,
+} from '../../backend/keyspace-client.ts';
+import { toBoolean } from '../../calls/option-checks.ts';
+import { integerOf } from '../../calls/results.ts';
+import { type Name, toStored } from '../../calls/stored-text.ts';
+import type { StoredKey } from '../../keys/stored-key.ts';
+import { pageOf, storedId } from '../model/job-info.ts';
+
+/** Names a job by its id, or by the `dedupKey` with which it was put. */
+export type JobReference = string | null | { readonly dedupKey: Name };
+
+/** The options of `cancel`. */
+export interface CancelOptions extends CallOptions {
+  /** Also cancels a running job: `job.signal` aborts, and the job is not run again. Default false. */
+  readonly running?: boolean;
+}
+
+const CANCEL_OPTIONS: OptionNames<CancelOptions> = { ...CALL_OPTIONS, running: true };
+
+/** The result of `drain`. */
+export interface Drained extends Changed {
+  /** The number of jobs that were removed. */
+  readonly removed: number;
+}
+
+function storedReference(at: StoredKey, job: JobReference) {
+  if (typeof job !== 'object' || job === null) return { by: 'id', id: storedId(at.where, job) } as const;
+  const { dedupKey } = at.options(job, { dedupKey: true });
+  return { by: 'dedupKey', id: toStored(dedupKey, `${at.where}: dedupKey`) } as const;
+}
+
+/** Returns a page with the job, or an empty one. @param values true to include the job's data. */
+export async function lookUp(at: StoredKey, job: JobReference, values: boolean, options: ReadOptions) {
+  const [{ by, id }, name] = [storedReference(at, job), at.key];
+  const { result } = await at.query(
+    by === 'id' ? { op: 'getjobs', name, ids: [id], values } : { op: 'findjob', name, dedupKey: id, values },
+    options,
+  );
+  return pageOf(result);
+}
+
+export async function cancel(at: StoredKey, job: JobReference, options: CancelOptions): Promise<Changed> {
+  const read = at.options(options, CANCEL_OPTIONS);
+  const [{ by, id }, name] = [storedReference(at, job), at.key];
+  const running = toBoolean(at.where, 'running', read.running ?? false);
+  return await at.change(
+    by === 'id' && !running
+      ? { op: 'changejob', name, id, how: 'cancel' }
+      : { op: 'canceljob', name, by, id, running },
+    callOf(read),
+  );
+}
+
+export async function drain(at: StoredKey, options: CallOptions): Promise<Drained> {
+  for (let [removed, before] = [0, null as string | null]; ; ) {
+    const placed = await at.execute({ op: 'drainjobs', name: at.key, before }, options);
+    const [count = placed.result, next] = placed.result.kind === 'results' ? placed.result.results : [];
+    removed += integerOf(count);
+    before = next?.kind === 'value' ? next.value : null;
+    if (before === null) return { at: placed.at.index, changed: removed > 0, removed };
+  }
+}

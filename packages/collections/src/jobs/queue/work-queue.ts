@@ -1,0 +1,331 @@
+import { withSignal } from '@smalti/core';
+import { JOB_STATES } from '@smalti/keyspace/wire';
+import {
+  CALL_OPTIONS,
+  type CallOptions,
+  type Changed,
+  callOf,
+  type ReadOptions,
+} from '../../backend/keyspace-client.ts';
+import type { Backend } from '../../backend/state-view.ts';
+import { badOption, checkFunction } from '../../calls/option-checks.ts';
+import { jsonIn } from '../../calls/results.ts';
+import type { Name } from '../../calls/stored-text.ts';
+import { StoredKey } from '../../keys/stored-key.ts';
+import { Values } from '../../keys/values.ts';
+import type { EventStream } from '../../waiting/iterators.ts';
+import { warnOfCappedBackoff, warnOfIneffective } from '../model/ineffective-options.ts';
+import {
+  decodedValue,
+  type JobInfo,
+  type JobState,
+  type JobStatus,
+  pageOf,
+  statusOf,
+  storedId,
+} from '../model/job-info.ts';
+import {
+  jobExtrasOf,
+  jobTermsOf,
+  PUT_OPTIONS,
+  type PutOptions,
+  type WorkQueueOptions,
+} from '../model/job-options.ts';
+import {
+  type PutAllResult,
+  type PutDefaults,
+  type PutResult,
+  putCommand,
+  putResultOf,
+} from '../model/put.ts';
+import {
+  configure,
+  configureCommand,
+  type PauseOptions,
+  pause,
+  QUEUE_LIMITS,
+  type QueueSettings,
+  settingsCommands,
+} from '../model/queue-settings.ts';
+import { stateOf } from '../model/queue-state.ts';
+import { type QueueStats, statsOf } from '../model/queue-stats.ts';
+import { type ResultOptions, ResultWaiters } from '../model/result-waiters.ts';
+import { JobTracing } from '../model/tracing.ts';
+import { StoredSchedules } from '../schedule/stored-schedules.ts';
+import { Job } from '../worker/job.ts';
+import { Taker } from '../worker/taker.ts';
+import { withValidation } from '../worker/validation.ts';
+import { type ProcessWorkers, WORK_OPTIONS, type Work, Worker, type WorkOptions } from '../worker/worker.ts';
+import { type CancelOptions, cancel, type Drained, drain, type JobReference, lookUp } from './control.ts';
+import { DeadJobs } from './dead-jobs.ts';
+import { eventsOf, type JobEvent, type JobEventOptions, type JobEventsLagged } from './events.ts';
+
+const JOBS_PER_PAGE = 100;
+
+/**
+ * A job queue that all processes share. Jobs are taken by priority and then oldest first, and run at least once, so handlers should be
+ * idempotent. `V` is the type of a job's data, and `R` that of its result.
+ */
+export class WorkQueue<V, R = unknown> {
+  /** The dead-letter queue. */
+  readonly dead: DeadJobs<V>;
+  /** The cron schedules that put jobs into this queue. */
+  readonly schedules: StoredSchedules<V>;
+  readonly #at: StoredKey;
+  readonly #values: Values<V>;
+  readonly #taker: Taker;
+  readonly #defaults: PutDefaults;
+  readonly #workers: ProcessWorkers;
+
+  /** Instances are created by `Collections.queue`. */
+  constructor(client: Backend, name: Name, options: WorkQueueOptions<V>, workers: ProcessWorkers) {
+    this.#workers = workers;
+    this.#at = new StoredKey(client, 'queue', name);
+    this.#values = new Values(this.#at, options);
+    const tracing = options.telemetry === undefined ? null : new JobTracing(this.#at, options.telemetry);
+    const terms = jobTermsOf(this.#at.where, options);
+    this.#taker = new Taker(this.#at, terms, workers.shutdown, options.codec !== undefined);
+    this.#defaults = {
+      terms,
+      extras: jobExtrasOf(this.#at.where, options),
+      backoff: options.backoff,
+      tracing,
+    };
+    this.schedules = new StoredSchedules({ at: this.#at, values: this.#values, defaults: this.#defaults });
+    this.dead = new DeadJobs(this.#at, this.#values);
+  }
+
+  /**
+   * Adds one job, and returns its id.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * const { id } = await smalti.queue<string>('mails').put('ada@example.com', { delayMs: 60_000 });
+   * ```
+   */
+  async put(value: V, options: PutOptions<V> = {}): Promise<PutResult> {
+    const { at, changed, ids } = await this.putAll([value], options);
+    return { at, changed, id: ids?.[0] ?? null };
+  }
+
+  /** Adds all the jobs atomically, in order. */
+  async putAll(values: Iterable<V>, options: PutOptions<V> = {}): Promise<PutAllResult> {
+    const read = this.#at.options(options, PUT_OPTIONS);
+    const all = this.#values.toArray(values);
+    const commandOf = putCommand(this.#at, all, read, this.#defaults);
+    const encoded = this.#values.allToStored(all);
+    const payloads = encoded instanceof Promise ? await encoded : encoded;
+    if (payloads.length === 0) return { ...(await this.#at.nothing(callOf(read))), ids: [], duplicates: [] };
+    const { result, at } = await this.#at.execute(commandOf(payloads), callOf(read));
+    return { at: at.index, ...putResultOf(result, payloads.length) };
+  }
+
+  /**
+   * Runs `work` for each job, until the signal aborts or `close()` is called, and resolves when the running jobs have ended. A job is
+   * acknowledged when `work` resolves. If `work` throws, the job is retried later, and after its last attempt moves to the dead-letter queue.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * await smalti.queue<string>('mails').work(async (job) => console.log(job.value), { concurrency: 4 });
+   * ```
+   */
+  async work(work: Work<V>, options: WorkOptions = {}): Promise<void> {
+    checkFunction(this.#at.where, 'the handler', work);
+    const read = this.#at.options(options, WORK_OPTIONS);
+    const { terms, extras, backoff, tracing } = this.#defaults;
+    const handler = withValidation(this.#at, this.#values, read.validate, work);
+    if (read.retryMs === undefined) warnOfCappedBackoff(this.#at, backoff, extras.backoff, terms);
+    else if (backoff !== undefined) warnOfIneffective(this.#at, 'retryMs');
+    await withSignal([read.signal, this.#workers.shutdown.closing], (signal) => {
+      return new Worker(this.#taker, this.#values, this.#workers, handler, {
+        ...read,
+        signal,
+        defaults: extras,
+        tracing,
+      }).run();
+    });
+  }
+
+  /**
+   * Takes a job that the caller then ends itself, with {@link Job.done} or {@link Job.retry}; `close()` waits until the job has ended.
+   * `take` waits until there is a job, or returns undefined after `timeoutMs`.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * const job = await smalti.queue<string>('mails').take({ timeoutMs: 1_000 });
+   * await job?.done();
+   * ```
+   */
+  async take(options: CallOptions = {}): Promise<Job<V> | undefined> {
+    const call = this.#at.callOf(options, CALL_OPTIONS);
+    const { drained } = this.#workers.shutdown;
+    try {
+      const [lease] = await withSignal([call.signal, drained], (signal) =>
+        this.#taker.take(() => 1, { ...call, signal }, null),
+      );
+      if (lease === undefined) return undefined;
+      if (lease.job.extras.timeLimitMs > 0 || this.#defaults.extras.timeLimitMs > 0)
+        warnOfIneffective(this.#at, 'timeLimitMs');
+      return new Job(lease, this.#values);
+    } catch (error) {
+      if (call.signal?.aborted !== true) drained.throwIfAborted();
+      throw error;
+    }
+  }
+
+  /** Returns the number of jobs that are waiting, delayed or running. */
+  async size(options: ReadOptions = {}): Promise<number> {
+    const query = { op: 'jobs', name: this.#at.key, after: null, dead: 0 } as const;
+    return stateOf((await this.#at.query(query, options)).result).size;
+  }
+
+  /** Returns the number of jobs in each state, the totals and the limits. */
+  async stats(options: ReadOptions = {}): Promise<QueueStats> {
+    return statsOf(
+      this.#at.client,
+      jsonIn((await this.#at.query({ op: 'queuestats', name: this.#at.key }, options)).result),
+    );
+  }
+
+  /**
+   * Returns a job with its data; undefined if it does not exist, or has ended without `keepResultMs`. `{ dedupKey }` finds the job that holds
+   * that key, or else the started one that has released it.
+   */
+  async get(id: JobReference, options: ReadOptions = {}): Promise<JobInfo<V, R> | undefined> {
+    const {
+      jobs: [job],
+      payloads,
+    } = await lookUp(this.#at, id, true, options);
+    return job && { ...statusOf(this.#at.client, job), value: decodedValue(this.#values, payloads[0]) };
+  }
+
+  /** Like {@link get}, but without the job's data, so a ticket that only allows `put` is enough. */
+  async status(id: JobReference, options: ReadOptions = {}): Promise<JobStatus<R> | undefined> {
+    const [job] = (await lookUp(this.#at, id, false, options)).jobs;
+    return job && statusOf(this.#at.client, job);
+  }
+
+  /** Yields the jobs in a state. It reads them in pages, so a job that changes meanwhile may be missed or repeated. */
+  list(state: JobState, options: ReadOptions = {}): AsyncIterableIterator<JobInfo<V, R>> {
+    return this.#at.iterate(options, (read) => this.#list(state, read));
+  }
+
+  async *#list(state: JobState, options: ReadOptions): AsyncGenerator<JobInfo<V, R>[]> {
+    if (!JOB_STATES.includes(state))
+      throw badOption(this.#at.where, 'the state', state, `one of ${JOB_STATES.join(', ')}`);
+    for (let after: string | null = ''; after !== null; ) {
+      const { result } = await this.#at.query(
+        { op: 'listjobs', name: this.#at.key, state, after, count: JOBS_PER_PAGE },
+        options,
+      );
+      const { jobs, payloads, next } = pageOf(result);
+      yield jobs.map((job, i) => ({
+        ...statusOf<R>(this.#at.client, job),
+        value: decodedValue(this.#values, payloads[i]),
+      }));
+      after = next;
+    }
+  }
+
+  /**
+   * Waits until a job has completed, and returns what its handler returned. The job must have been put with `keepResultMs`.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * const reports = smalti.queue<string, { url: string }>('reports', { keepResultMs: 60_000 });
+   * const { id } = await reports.put('2026-12');
+   * const { url } = await reports.result(id, { onProgress: console.log });
+   * ```
+   *
+   * @throws SmaltiError `REJECTED` if the job is dead, was cancelled or is not retained, as after a debounced put without `keepResultMs`; `TIMEOUT` after `timeoutMs`.
+   */
+  async result(id: string | null, options: ResultOptions = {}): Promise<R> {
+    const read = this.#at.options(options, { ...CALL_OPTIONS, onProgress: true });
+    const stored = storedId(this.#at.where, id);
+    const [{ key }, { resultWaiters }] = [this.#at, this.#workers];
+    const waiters = resultWaiters.get(key) ?? new ResultWaiters(this.#at, () => resultWaiters.delete(key));
+    resultWaiters.set(key, waiters);
+    return (await waiters.wait(stored, read)) as R;
+  }
+
+  /**
+   * Removes a waiting or delayed job. `changed` is false for a job in any other state, unless it is running and `running` is set: then
+   * `job.signal` aborts, and the job ends as cancelled unless its handler completes it. Its `dedupKey` is free at once, and the key's next job waits
+   * for that handler. Neither applies to a key that is held for `afterMs`.
+   */
+  cancel(id: JobReference, options: CancelOptions = {}): Promise<Changed> {
+    return cancel(this.#at, id, options);
+  }
+
+  /**
+   * Cancels all jobs that are waiting or delayed at the time of the call, newest first. A large queue takes many log entries, to each of which
+   * `timeoutMs` applies, and workers go on meanwhile.
+   */
+  drain(options: CallOptions = {}): Promise<Drained> {
+    return drain(this.#at, options);
+  }
+
+  /** Deletes the queue at once, with all its jobs, results, events, settings and schedules. Running jobs lose their leases. */
+  destroy(options: CallOptions = {}): Promise<Changed> {
+    return this.#at.change({ op: 'deletequeue', name: this.#at.key }, options);
+  }
+
+  /**
+   * Makes a delayed job due now, or requeues a dead job with its attempts reset. `changed` is false for a job in any other state, and for a dead
+   * job whose `dedupKey` another job holds.
+   */
+  async retry(id: string | null, options: CallOptions = {}): Promise<Changed> {
+    return await this.#at.change(
+      { op: 'changejob', name: this.#at.key, id: storedId(this.#at.where, id), how: 'retry' },
+      options,
+    );
+  }
+
+  /** Stops all workers from taking jobs, until {@link resume} or for `forMs`. Running jobs go on, and jobs can still be put. */
+  pause(options: PauseOptions = {}): Promise<Changed> {
+    return pause(this.#at, options);
+  }
+
+  /** Lets workers take jobs again. */
+  resume(options: CallOptions = {}): Promise<Changed> {
+    return configure(this.#at, [configureCommand(this.#at, {}, false)], options);
+  }
+
+  /** Stores the settings that are given, for all processes. */
+  async configure(settings: QueueSettings, options: CallOptions = {}): Promise<Changed> {
+    const read = this.#at.options(settings, { ...QUEUE_LIMITS, events: true });
+    const { events, keyConcurrency, ...removable } = { ...settings };
+    if (Object.values<unknown>(removable).includes(null)) warnOfIneffective(this.#at, 'limit');
+    return await configure(this.#at, settingsCommands(this.#at, read), options);
+  }
+
+  /**
+   * Yields an event whenever a job of any process completes, fails, dies or is cancelled. The call turns recording on with a write, and
+   * `ready` resolves once that is applied. The queue then retains its last 10,000 events. After `configure({ events: false })`, the loop yields nothing.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * for await (const event of smalti.queue('mails').events()) {
+   *   if (event.type === 'dead') console.error(`job ${event.id} is dead: ${event.reason}`);
+   * }
+   * ```
+   */
+  events(options: JobEventOptions = {}): EventStream<JobEvent | JobEventsLagged> {
+    return eventsOf(this.#at, options);
+  }
+}

@@ -1,0 +1,87 @@
+import { type OptionNames, withSignal } from '@smalti/core';
+import { badOption, checkFunction } from '../../calls/option-checks.ts';
+import type { StoredKey } from '../../keys/stored-key.ts';
+import { JOB_OPTIONS, type JobOptions } from '../model/job-options.ts';
+import type { ProcessWorkers, WorkOptions } from '../worker/worker.ts';
+import type { ScheduleOptions } from './schedule-types.ts';
+import { Scheduler } from './scheduler.ts';
+import { TIMING_OPTIONS, type Timing, timingOf, warnOfMisleadingTiming } from './timing.ts';
+
+const SCHEDULE_OPTIONS: OptionNames<ScheduleOptions> = {
+  ...JOB_OPTIONS,
+  ...TIMING_OPTIONS,
+  onTimeLimit: true,
+  signal: true,
+};
+
+/** A call of `schedule`. */
+export interface ScheduleCall {
+  readonly at: StoredKey;
+  readonly name: string;
+  readonly expression: string;
+  readonly options: ScheduleOptions;
+  readonly handler: unknown;
+  /** Returns the function that runs the handler as a worker of the schedule's queue. */
+  readonly workerOf: (options: JobOptions) => (options: WorkOptions) => Promise<void>;
+  readonly onStored: () => void;
+}
+
+interface Running {
+  readonly name: string;
+  readonly timing: Timing;
+  readonly handler: unknown;
+  readonly stop: AbortSignal;
+}
+
+/** The calls of `schedule` that have not returned, for each process. */
+const running = new WeakMap<ProcessWorkers, Set<Running>>();
+
+/** Declares a schedule and works off its queue, until the call's signal aborts or the process closes. */
+export async function runDeclared(call: ScheduleCall, workers: ProcessWorkers): Promise<void> {
+  const { at, name, expression, handler } = call;
+  if (typeof expression !== 'string')
+    throw badOption(
+      at.where,
+      'the expression',
+      expression,
+      'a string: call schedule(name, expression, handler)',
+    );
+  checkFunction(at.where, 'the handler', handler as () => void);
+  const options = at.options(call.options, SCHEDULE_OPTIONS);
+  const { timeZone, graceMs, missed, overlap, onTimeLimit = 'wait', signal, ...jobOptions } = options;
+  // The worker would check this too late: an invalid call must not supersede the declaration of other processes.
+  if (onTimeLimit !== 'wait' && onTimeLimit !== 'abandon')
+    throw badOption(at.where, 'onTimeLimit', onTimeLimit, "'wait' or 'abandon'");
+  const timing = timingOf(`schedule ${name}`, expression, options);
+  warnOfMisleadingTiming(at, timing.spec);
+  const work = call.workerOf(jobOptions);
+  const calls = running.get(workers) ?? new Set();
+  running.set(workers, calls);
+  const failed = new AbortController();
+  await withSignal([signal, workers.shutdown.closing, failed.signal], async (stop) => {
+    const own = { name, timing, handler, stop };
+    warnOfSameName(at, own, calls);
+    calls.add(own);
+    const worker = work({ signal: stop, onTimeLimit }).catch((error) => failed.abort(error));
+    const scheduler = new Scheduler(at, timing)
+      .run(stop, call.onStored)
+      .catch((error) => failed.abort(error));
+    await Promise.all([worker, scheduler]);
+    calls.delete(own);
+  });
+  failed.signal.throwIfAborted();
+}
+
+function warnOfSameName({ client }: StoredKey, own: Running, others: Iterable<Running>): void {
+  for (const { name, timing, handler, stop } of others) {
+    const isSame = timing.text === own.timing.text;
+    if (name !== own.name || stop.aborted || (isSame && handler === own.handler)) continue;
+    const effect = isSame
+      ? 'each occurrence runs only one of the two handlers'
+      : `only one of "${timing.spec.expression}" and "${own.timing.spec.expression}" applies, the other never runs, and either handler may get a job`;
+    client.logger.warn(
+      `schedule ${name}: this process already runs a schedule of this name, so ${effect}; give each schedule its own name`,
+    );
+    return;
+  }
+}

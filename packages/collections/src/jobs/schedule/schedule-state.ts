@@ -1,0 +1,31 @@
+import { type RunView, type ScheduleRecord, shownId } from '@smalti/keyspace/wire';
+import { dateOf } from '../../backend/keyspace-client.ts';
+import type { Backend } from '../../backend/state-view.ts';
+import { toText } from '../../calls/stored-text.ts';
+import { storedJson } from '../model/job-info.ts';
+import type { RecentRun, ScheduleState, Spec } from './schedule-types.ts';
+
+export function stateOf(client: Backend, { spec, next, last, runs = [] }: ScheduleRecord): ScheduleState {
+  return {
+    overlap: 'queue',
+    ...(storedJson(spec) as Omit<Spec, 'overlap'>),
+    nextAt: next && new Date(next[0]),
+    lastAt: last === null ? null : new Date(last),
+    runs: runs.map((run) => recentRunOf(client, run)),
+  };
+}
+
+function recentRunOf(
+  client: Backend,
+  { outcome, first, last, count, isCapped, time, jobId, reason }: RunView,
+): RecentRun {
+  return {
+    outcome,
+    scheduledAt: new Date(first),
+    endedAt: dateOf(client, time),
+    ...(reason === '' ? {} : { reason: toText(reason) }),
+    ...(jobId === ''
+      ? { skipped: { count, isAtLeast: isCapped, lastAt: new Date(last) } }
+      : { jobId: shownId(jobId) }),
+  };
+}

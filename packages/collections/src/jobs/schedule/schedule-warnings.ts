@@ -1,0 +1,139 @@
+import {
+  type Correction,
+  type Fired,
+  MAX_COUNTED_OCCURRENCES,
+  type ScheduleView,
+} from '@smalti/keyspace/wire';
+import { toText } from '../../calls/stored-text.ts';
+import type { StoredKey } from '../../keys/stored-key.ts';
+import type { FiringPlan } from './plans.ts';
+import type { Spec } from './schedule-types.ts';
+import { CRON_SINCE } from './timing.ts';
+
+/** Runs pile up when this many have not ended. */
+export const PILED_UP_RUNS = 3;
+/** During a deploy, an older declaration is superseded for a short time without a warning. */
+const MAX_SUPERSEDED_MS = 120_000;
+/** Overlaps and piled-up runs that come and go are one condition, until they have been absent for this long. */
+const CALM_MS = 600_000;
+
+/** Describes the occurrences of a firing that got no job of their own. `count` must be at least 1. */
+export function missedText({ at, missed }: FiringPlan, count: number): string {
+  const number = `${(missed?.[2] ?? 0) >= MAX_COUNTED_OCCURRENCES ? 'at least ' : ''}${count}`;
+  if (missed === null)
+    return `the occurrence at ${isoOf(at)} was missed, and is skipped because missed is 'skip'`;
+  if (count > missed[2])
+    return `${number} occurrences from ${isoOf(at)} to ${isoOf(missed[1])} were missed, and are skipped because missed is 'skip'`;
+  return `the occurrence at ${isoOf(at)} and ${number} more until ${isoOf(missed[1])} were missed, and one run makes up for them`;
+}
+
+export function overlapText(overlap: Spec['overlap']): string {
+  return `occurrences are skipped while an earlier run has not ended, because overlap is '${overlap}'`;
+}
+
+/**
+ * Returns true if the occurrence after a firing is due already. The schedule then enqueues its runs at once, so this firing and the next
+ * find a pile although the workers are fine. `now` is calendar time.
+ */
+export function leavesDue({ next }: FiringPlan, now: number): boolean {
+  return next !== null && next[0] <= now;
+}
+
+export function pileUpText(unfinished: number): string {
+  return `runs pile up: ${unfinished} have not ended. Check that a worker takes them and that none hangs, or set overlap to 'skip' or 'latest'`;
+}
+
+/** Describes the effect of a correction; null if it has none that deserves a warning. `now` is calendar time. */
+export function correctionText({ ms, isLarge, after }: Correction, now: number): string | null {
+  if (ms === 0 || (!isLarge && after <= now)) return null;
+  const effect = isLarge
+    ? 'starts again from the present, and occurrences may repeat'
+    : `continues after ${isoOf(after)}, which has already run`;
+  return `the clocks were set back by ${Math.round(ms / 1_000)} s, so the schedule ${effect}`;
+}
+
+function isoOf(time: number): string {
+  return new Date(time).toISOString();
+}
+
+/** Logs the warnings of one process about a declared schedule. A lasting condition is logged when it starts. */
+export class ScheduleWarnings {
+  readonly #at: StoredKey;
+  readonly #spec: Spec;
+  /** The firing in flight, and whether its result reports what it did. */
+  #firing: { readonly plan: FiringPlan; readonly isReported: boolean } | null = null;
+  #warnedLeadMs = 0;
+  #pileLimit = PILED_UP_RUNS;
+  /** The group times of the last firings that found piled-up runs, and an overlap. */
+  #piledAt = Number.NEGATIVE_INFINITY;
+  #overlappedAt = Number.NEGATIVE_INFINITY;
+  #isOverlapping = false;
+  /** True if the last firing left an occurrence that was already due. */
+  #wasBehind = false;
+  #lacksVersion = false;
+  /** The group time since which a newer declaration applies. It is infinite once that was logged. */
+  #supersededAt: number | null = null;
+
+  constructor(at: StoredKey, spec: Spec) {
+    this.#at = at;
+    this.#spec = spec;
+  }
+
+  corrected(correction: Correction, leadMs: number, now: number): void {
+    const text = correctionText(correction, now);
+    if (text === null || leadMs === this.#warnedLeadMs) return;
+    this.#warnedLeadMs = leadMs;
+    this.#warn(text);
+  }
+
+  /** @param newer the text of the newer declaration that applies, if there is one. */
+  superseded(newer: string | undefined, time: number): void {
+    this.#supersededAt = newer === undefined ? null : (this.#supersededAt ?? time);
+    if (newer === undefined || time - (this.#supersededAt ?? time) < MAX_SUPERSEDED_MS) return;
+    this.#supersededAt = Number.POSITIVE_INFINITY;
+    this.#warn(
+      `"${this.#spec.expression}" does not apply while a process makes the newer declaration ${toText(newer)}; if the two are different schedules, give each its own name`,
+    );
+  }
+
+  /** @param isReported is false for the command of machine version 4, which has no overlap policy and returns no `Fired`. */
+  firing(plan: FiringPlan, isReported: boolean): void {
+    this.#firing = { plan, isReported };
+    if (isReported || this.#spec.overlap === 'queue' || this.#lacksVersion) return;
+    this.#lacksVersion = true;
+    this.#warn(
+      `overlap needs version ${CRON_SINCE} of the state machine; until all members are upgraded, runs wait as with 'queue'`,
+    );
+  }
+
+  /** Receives the result of each command. */
+  answered({ record, time, leadMs = 0, fired }: ScheduleView): void {
+    if (this.#firing === null) return;
+    const { plan, isReported } = this.#firing;
+    this.#firing = null;
+    const isLate = this.#spec.missed === 'skip' && time - plan.at > this.#spec.graceMs;
+    const expected = record?.last === plan.at ? Number(isLate) + (plan.missed?.[2] ?? 0) : 0;
+    const missed = isReported ? (fired?.missed ?? 0) : expected;
+    if (missed > 0) this.#warn(missedText(plan, missed));
+    const isBehind = leavesDue(plan, time - leadMs);
+    const isCatchingUp = isBehind || this.#wasBehind;
+    this.#wasBehind = isBehind;
+    if (fired !== undefined) this.#fired(isCatchingUp ? { ...fired, unfinished: 0 } : fired, time);
+  }
+
+  #fired({ overlapped, unfinished }: Fired, time: number): void {
+    if (overlapped > 0) {
+      if (!this.#isOverlapping) this.#warn(overlapText(this.#spec.overlap));
+      [this.#isOverlapping, this.#overlappedAt] = [true, time];
+    } else if (time - this.#overlappedAt >= CALM_MS) this.#isOverlapping = false;
+    if (unfinished >= PILED_UP_RUNS) this.#piledAt = time;
+    else if (time - this.#piledAt >= CALM_MS) this.#pileLimit = PILED_UP_RUNS;
+    if (unfinished < this.#pileLimit || this.#spec.overlap !== 'queue') return;
+    this.#pileLimit = 10 * unfinished;
+    this.#warn(pileUpText(unfinished));
+  }
+
+  #warn(text: string): void {
+    this.#at.client.logger.warn(`${this.#at.where}: ${text}`);
+  }
+}

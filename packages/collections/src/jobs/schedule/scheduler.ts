@@ -1,0 +1,166 @@
+import {
+  correctionOf,
+  DECLARATION_MS,
+  type KvPlainCommand,
+  type KvResult,
+  type Occurrence,
+  type ScheduleView,
+} from '@smalti/keyspace/wire';
+import { viewOf } from '../../backend/local-view.ts';
+import { jsonIn, throwIfFailed } from '../../calls/results.ts';
+import type { StoredKey } from '../../keys/stored-key.ts';
+import { aborting, firstOf } from '../../waiting/deadline.ts';
+import { sendUntilApplied } from '../model/queue-settings.ts';
+import { planChange, planFiring } from './plans.ts';
+import { ScheduleWarnings } from './schedule-warnings.ts';
+import { hasCronVersion, type Timing } from './timing.ts';
+
+/** The pause after a command, because the local estimate of group time may be ahead of the real group time. */
+const MIN_PAUSE_MS = 20;
+/** The longest sleep, because group time can jump. */
+const MAX_SLEEP_MS = 5_000;
+/** The pause while this process does not know group time. */
+const UNKNOWN_TIME_PAUSE_MS = 200;
+
+/**
+ * Keeps one process's declaration of a schedule alive, and proposes its occurrences. The group accepts each occurrence from only one
+ * process.
+ */
+export class Scheduler {
+  readonly #at: StoredKey;
+  readonly #timing: Timing;
+  readonly #warnings: ScheduleWarnings;
+  /**
+   * The declaration is refreshed when it has this long left. The value is random for each process, so that one process refreshes first
+   * and the others need not.
+   */
+  readonly #refreshMs: number;
+  /**
+   * How far ahead to look for the first occurrence. The group refuses a first occurrence that is already in the past, so a slow process
+   * must look further ahead.
+   */
+  #lookaheadMs = 0;
+  /** The token of the declaration, with which it keeps its age if it lapses. */
+  #since: number | null = null;
+
+  constructor(at: StoredKey, timing: Timing) {
+    this.#at = at;
+    this.#timing = timing;
+    this.#warnings = new ScheduleWarnings(at, timing.spec);
+    this.#refreshMs = DECLARATION_MS * (0.5 + 0.1 * at.client.random.next());
+  }
+
+  /**
+   * Runs until the signal aborts or this process leaves the group.
+   *
+   * @param onStored is called, repeatedly, once the group holds this declaration's record, or that of a newer declaration.
+   */
+  async run(signal: AbortSignal, onStored: () => void): Promise<void> {
+    const { client, key: name } = this.#at;
+    const isOver = (): boolean => signal.aborted || client.ended.aborted;
+    const ending = aborting(signal, client.ended);
+    const observation = viewOf(client).observe({ op: 'schedule', name });
+    try {
+      // The local state may be behind, and lack the lead. A declaration whose first occurrence is in the past changes no record, and returns
+      // the current view.
+      for (let view = await this.#send(() => this.#declaration([0, 0]), signal); !isOver(); ) {
+        view = newer(view, observation.current());
+        this.#note(view, onStored);
+        const now = client.time();
+        const step = now === null ? UNKNOWN_TIME_PAUSE_MS : this.#nextStep(view, now);
+        if (typeof step === 'number') {
+          await firstOf(client.clock, Math.min(step, MAX_SLEEP_MS), observation.changed, ending);
+          continue;
+        }
+        view = await this.#send(step, signal);
+        this.#note(view, onStored);
+        this.#lookaheadMs = this.#mustStart(view, view.time) ? 2 * this.#lookaheadMs + MIN_PAUSE_MS : 0;
+        await firstOf(client.clock, MIN_PAUSE_MS, ending);
+      }
+    } catch (error) {
+      if (!isOver()) throw error;
+    } finally {
+      observation.close();
+    }
+    throwIfFailed(client, signal);
+  }
+
+  async #send(build: () => KvPlainCommand, signal: AbortSignal): Promise<ScheduleView> {
+    const view = jsonIn<ScheduleView>(await sendUntilApplied(this.#at, build, 'store the schedule', signal));
+    this.#warnings.answered(view);
+    return view;
+  }
+
+  #note({ record, declarations, time }: ScheduleView, onStored: () => void): void {
+    const { text } = this.#timing;
+    this.#since = declarations.find(({ spec }) => spec === text)?.since ?? this.#since;
+    const newest = declarations[0]?.spec;
+    if (record !== null && (record.spec === text || record.spec === newest)) onStored();
+    this.#warnings.superseded(newest === text ? undefined : newest, time);
+  }
+
+  #declaration(next: Occurrence | null) {
+    const { text: spec, skipAfterMs } = this.#timing;
+    return { op: 'declare', name: this.#at.key, spec, since: this.#since, skipAfterMs, next } as const;
+  }
+
+  /**
+   * Returns a function that builds the next command, or the milliseconds until a command is due. On a retry, the function builds the
+   * command again with the current time. `now` is group time.
+   *
+   * Before machine version 5, group time is calendar time, and the commands are those of release 0.3.0.
+   */
+  #nextStep(view: ScheduleView, now: number): (() => KvPlainCommand) | number {
+    const { client, key: name } = this.#at;
+    const { text, spec, calendar } = this.#timing;
+    const { record } = view;
+    const leadMs = view.leadMs ?? (hasCronVersion(client) ? 0 : undefined);
+    const date = (): number => Math.floor(client.time() ?? now) - (leadMs ?? 0);
+    const declared = view.declarations.find((each) => each.spec === text);
+    const refreshInMs = (declared?.until ?? 0) - this.#refreshMs - now;
+    const mustStart = this.#mustStart(view, now);
+    if (refreshInMs <= 0 || mustStart) {
+      const correction = correctionOf(record, leadMs ?? 0, now);
+      if (mustStart) this.#warnings.corrected(correction, leadMs ?? 0, date());
+      return () => {
+        const first = this.#declaration(
+          calendar.next(Math.max(date() + this.#lookaheadMs, correction.after)),
+        );
+        if (leadMs === undefined) return first;
+        const declaration = { ...first, op: 'calendardeclare', leadMs, replaces: null } as const;
+        if (record === null || record.spec === text) return declaration;
+        const since = this.#since ?? record.revision;
+        const next = planChange(calendar, record, correction, {
+          now: date(),
+          // A token is a group time in microseconds.
+          createdAt: Math.floor(Math.min(since, record.revision) / 1_000) - leadMs,
+          // In a rollback, no process has fired since the newer declaration was last refreshed.
+          lookbackMs: since < record.revision ? DECLARATION_MS : 0,
+        });
+        return { ...declaration, next, replaces: [record.revision, record.next?.[0] ?? null] };
+      };
+    }
+    if (record?.spec !== text || record.next === null) return refreshInMs;
+    const pending = record.next;
+    const dueInMs = pending[0] + (leadMs ?? 0) - now;
+    if (dueInMs > 0) return Math.min(dueInMs, refreshInMs);
+    return () => {
+      const plan = planFiring(this.#timing, record, pending, date());
+      this.#warnings.firing(plan, leadMs !== undefined);
+      const firing = { name, revision: record.revision, at: plan.at, next: plan.next };
+      if (leadMs === undefined) return { op: 'fire', ...firing };
+      return { op: 'calendarfire', ...firing, leadMs, missed: plan.missed, overlap: spec.overlap };
+    };
+  }
+
+  /** True if this declaration is the active one, and the stored record has another, or predates a correction of the calendar. */
+  #mustStart({ record, declarations, leadMs = 0 }: ScheduleView, now: number): boolean {
+    if (declarations[0]?.spec !== this.#timing.text) return false;
+    return record?.spec !== this.#timing.text || correctionOf(record, leadMs, now).isDue;
+  }
+}
+
+function newer(view: ScheduleView, observed: KvResult | undefined): ScheduleView {
+  const other = observed === undefined ? view : jsonIn<ScheduleView>(observed);
+  return other.time >= view.time ? other : view;
+}

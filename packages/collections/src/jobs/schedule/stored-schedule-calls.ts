@@ -1,0 +1,256 @@
+import { type OptionNames, SmaltiError } from '@smalti/core';
+import {
+  type KvPlainCommand,
+  latin1Of,
+  MAX_JOB_KEY_BYTES,
+  MAX_SCHEDULE_VALUE_BYTES,
+  RANDOM_ID_BYTES,
+  type StoredSchedulePage,
+  shownId,
+} from '@smalti/keyspace/wire';
+import {
+  CALL_OPTIONS,
+  type CallOptions,
+  type Changed,
+  callOf,
+  type ReadOptions,
+} from '../../backend/keyspace-client.ts';
+import { badOption, checkIterable, listOf, readOptions } from '../../calls/option-checks.ts';
+import { jsonIn, textIn, valuesOf } from '../../calls/results.ts';
+import { type Name, toStored, toText } from '../../calls/stored-text.ts';
+import type { StoredKey } from '../../keys/stored-key.ts';
+import type { Values } from '../../keys/values.ts';
+import { decodedValue } from '../model/job-info.ts';
+import { JOB_OPTIONS, jobExtrasOf, jobTermsOf, PRODUCER_OPTIONS } from '../model/job-options.ts';
+import type { PutDefaults, PutResult } from '../model/put.ts';
+import { planStored } from './plans.ts';
+import { stateOf } from './schedule-state.ts';
+import type {
+  SetScheduleOptions,
+  StoredScheduleEntry,
+  StoredScheduleInfo,
+  StoredScheduleOptions,
+} from './schedule-types.ts';
+import { CRON_SINCE, hasCronVersion, TIMING_OPTIONS, timingOf, warnOfMisleadingTiming } from './timing.ts';
+
+/* The implementation of `StoredSchedules`, and of `runSchedule`. */
+
+/** A bulk call is split into commands of this size, which every node applies without a noticeable pause. */
+const SCHEDULES_PER_COMMAND = 250;
+const BYTES_PER_COMMAND = 512 * 1024;
+const SCHEDULES_PER_PAGE = 100;
+
+const STORED_OPTIONS: OptionNames<StoredScheduleOptions> = {
+  ...TIMING_OPTIONS,
+  ...JOB_OPTIONS,
+  ...PRODUCER_OPTIONS,
+};
+
+/** The queue that stored schedules feed. */
+export interface FedQueue<V> {
+  readonly at: StoredKey;
+  readonly values: Values<V>;
+  readonly defaults: Pick<PutDefaults, 'terms' | 'extras'>;
+}
+
+type Setting = Extract<KvPlainCommand, { readonly op: 'setschedules' }>['schedules'][number];
+
+export function setSchedule<V>(
+  queue: FedQueue<V>,
+  entry: Pick<StoredScheduleEntry<V>, 'id' | 'expression' | 'value'>,
+  options: SetScheduleOptions,
+): Promise<Changed> {
+  const read = queue.at.options(options, { ...STORED_OPTIONS, ...CALL_OPTIONS });
+  const { signal, timeoutMs, ...stored } = read;
+  return setSchedules(queue, [{ ...stored, ...entry }], callOf(read));
+}
+
+export async function setSchedules<V>(
+  queue: FedQueue<V>,
+  entries: Iterable<StoredScheduleEntry<V>>,
+  options: CallOptions,
+): Promise<Changed> {
+  const { at } = queue;
+  const commands: Setting[][] = [];
+  let bytes = 0;
+  for (const entry of checkIterable(
+    at.where,
+    'the list of schedules',
+    entries,
+    '{ id, expression, value }',
+  )) {
+    const checked = settingOf(queue, entry);
+    const setting = checked instanceof Promise ? await checked : checked;
+    bytes += setting.payload.length;
+    if (
+      (commands.at(-1)?.length ?? SCHEDULES_PER_COMMAND) === SCHEDULES_PER_COMMAND ||
+      bytes > BYTES_PER_COMMAND
+    ) {
+      commands.push([]);
+      bytes = setting.payload.length;
+    }
+    commands.at(-1)?.push(setting);
+  }
+  return await changeAll(
+    at,
+    commands.map((schedules) => ({ op: 'setschedules', name: at.key, schedules })),
+    options,
+  );
+}
+
+function settingOf<V>(
+  { at, values, defaults }: FedQueue<V>,
+  entry: StoredScheduleEntry<V>,
+): Setting | Promise<Setting> {
+  if (typeof entry !== 'object' || entry === null)
+    throw badOption(at.where, 'a schedule', entry, '{ id, expression, value }');
+  const { id: givenId, expression, value, ...given } = entry;
+  const id = storedId(at, givenId);
+  const where = whereOf(at, id);
+  const options = readOptions(where, given, STORED_OPTIONS);
+  const { text: spec, skipAfterMs, spec: timing } = timingOf(where, expression, options);
+  warnOfMisleadingTiming(at, timing);
+  const terms = jobTermsOf(where, options, defaults.terms);
+  const extras = jobExtrasOf(where, options, defaults.extras);
+  const withPayload = (payload: string): Setting => {
+    if (payload.length <= MAX_SCHEDULE_VALUE_BYTES) return { id, spec, skipAfterMs, terms, extras, payload };
+    throw badOption(
+      where,
+      'the size of the value',
+      payload.length,
+      `at most ${MAX_SCHEDULE_VALUE_BYTES} bytes`,
+    );
+  };
+  const payload = values.toStored(value);
+  return payload instanceof Promise ? payload.then(withPayload) : withPayload(payload);
+}
+
+export function deleteSchedules(
+  at: StoredKey,
+  given: Name | readonly Name[],
+  options: CallOptions,
+): Promise<Changed> {
+  const ids = listOf(given).map((id) => storedId(at, id));
+  const commands: KvPlainCommand[] = [];
+  for (let from = 0; from < ids.length; from += SCHEDULES_PER_COMMAND)
+    commands.push({
+      op: 'deleteschedules',
+      name: at.key,
+      ids: ids.slice(from, from + SCHEDULES_PER_COMMAND),
+    });
+  return changeAll(at, commands, options);
+}
+
+/** Sends one command at a time, so that other writes get their turn. */
+async function changeAll(
+  at: StoredKey,
+  commands: readonly KvPlainCommand[],
+  options: CallOptions,
+): Promise<Changed> {
+  if (!hasCronVersion(at.client)) await demandVersion(at, 'a stored schedule', options);
+  let all = null as Changed | null;
+  for (const command of commands) {
+    const one = await at.change(command, options);
+    all = all?.changed ? { ...one, changed: true } : one;
+  }
+  return all ?? (await at.nothing(options));
+}
+
+/** @param id null for the queue's declared schedule. */
+export async function runNow(at: StoredKey, id: Name | null, options: CallOptions): Promise<PutResult> {
+  const stored = id === null ? '' : storedId(at, id);
+  if (!hasCronVersion(at.client)) await demandVersion(at, 'running a schedule by hand', options);
+  const random = latin1Of(at.client.random.bytes(RANDOM_ID_BYTES), 0);
+  const placed = await at.execute({ op: 'runschedule', name: at.key, id: stored, random }, options);
+  const jobId = textIn(placed.result);
+  if (jobId !== null) return { at: placed.at.index, changed: true, id: shownId(jobId) };
+  const text =
+    id === null
+      ? `${at.where}: schedule not found; schedules() lists the names, and the property stored of schedule() resolves once it exists`
+      : `${whereOf(at, stored)}: not found; schedules.list() lists the ids`;
+  throw new SmaltiError('REJECTED', text, { outcome: 'not-applied', details: { reason: 'refused' } });
+}
+
+export async function getSchedule<V>(
+  queue: FedQueue<V>,
+  id: Name,
+  options: ReadOptions,
+): Promise<StoredScheduleInfo<V> | undefined> {
+  const stored = storedId(queue.at, id);
+  const { firstId, infos } = await readPage(queue, stored, 1, options);
+  return firstId === stored ? infos[0] : undefined;
+}
+
+export async function* listSchedules<V>(
+  queue: FedQueue<V>,
+  options: ReadOptions,
+): AsyncGenerator<StoredScheduleInfo<V>[]> {
+  for (let from: string | null = ''; from !== null; ) {
+    const { infos, next }: Page<V> = await readPage(queue, from, SCHEDULES_PER_PAGE, options);
+    yield infos;
+    from = next;
+  }
+}
+
+/** The ids are in their stored form. */
+interface Page<V> {
+  readonly infos: StoredScheduleInfo<V>[];
+  readonly firstId: string | undefined;
+  readonly next: string | null;
+}
+
+async function readPage<V>(
+  { at, values }: FedQueue<V>,
+  from: string,
+  count: number,
+  options: ReadOptions,
+): Promise<Page<V>> {
+  if (!hasCronVersion(at.client)) await demandVersion(at, 'a stored schedule', callOf(options));
+  const { result } = await at.query({ op: 'storedschedules', name: at.key, from, count }, options);
+  const [json = result, payloads = result] = result.kind === 'results' ? result.results : [];
+  const page = jsonIn<StoredSchedulePage>(json);
+  const infos = page.schedules.map((record, place) => ({
+    id: toText(record.id),
+    ...stateOf(at.client, { ...record, next: nextOccurrenceOf(record, page) }),
+    value: decodedValue(values, valuesOf(payloads)[place]),
+  }));
+  return { infos, firstId: page.schedules[0]?.id, next: page.next };
+}
+
+/** Returns a stored schedule's next occurrence. If the leader has yet to compute it, this process does. */
+export function nextOccurrenceOf(
+  record: StoredSchedulePage['schedules'][number],
+  { leadMs, time }: StoredSchedulePage,
+): StoredSchedulePage['schedules'][number]['next'] {
+  try {
+    return record.changedAt === undefined ? record.next : planStored('', record, leadMs, time).next;
+  } catch {
+    // One unreadable schedule must not keep the others from being listed.
+    return null;
+  }
+}
+
+/** A node of release 0.3.0 cannot even decode the newer operations, so they must not be sent to it. */
+async function demandVersion(at: StoredKey, what: string, options: CallOptions): Promise<void> {
+  if (at.client.machineVersion === undefined) return;
+  // This process may not know the active version yet.
+  await at.nothing(options);
+  if (hasCronVersion(at.client)) return;
+  const text = `${at.where}: ${what} needs version ${CRON_SINCE} of the state machine: upgrade all members first; see machineVersion in the status`;
+  throw new SmaltiError('REJECTED', text, { outcome: 'not-applied' });
+}
+
+function storedId(at: StoredKey, id: Name): string {
+  const stored = toStored(id, `${at.where}: the id of a schedule`);
+  if (stored.length > 0 && stored.length <= MAX_JOB_KEY_BYTES) return stored;
+  throw badOption(
+    at.where,
+    'the length of the id of a schedule',
+    stored.length,
+    `from 1 to ${MAX_JOB_KEY_BYTES} bytes`,
+  );
+}
+
+function whereOf(at: StoredKey, id: string): string {
+  return `${at.where}: schedule ${toText(id)}`;
+}

@@ -1,0 +1,67 @@
+import type { CallOptions, Changed, ReadOptions } from '../../backend/keyspace-client.ts';
+import type { Name } from '../../calls/stored-text.ts';
+import type { PutResult } from '../model/put.ts';
+import type { SetScheduleOptions, StoredScheduleEntry, StoredScheduleInfo } from './schedule-types.ts';
+import type { FedQueue } from './stored-schedule-calls.ts';
+import { withCron } from './with-cron.ts';
+
+/**
+ * The stored schedules of a queue. The group puts a job with a schedule's value at each occurrence, also while no process of the program
+ * runs. The schedule's id is the `key` of its jobs. All calls need state machine version 5.
+ */
+export class StoredSchedules<V> {
+  readonly #queue: FedQueue<V>;
+
+  /** Instances are created by `WorkQueue`. */
+  constructor(queue: FedQueue<V>) {
+    this.#queue = queue;
+  }
+
+  /**
+   * Creates or replaces a schedule. `changed` is false if it was already stored like this.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * const digests = smalti.queue<{ user: string }>('digests');
+   * await digests.schedules.set('ada', '0 8 * * *', { user: 'ada' }, { timeZone: 'Europe/London' });
+   * ```
+   */
+  set(id: Name, expression: string, value: V, options: SetScheduleOptions = {}): Promise<Changed> {
+    return withCron((cron) => cron.setSchedule(this.#queue, { id, expression, value }, options));
+  }
+
+  /** Checks all schedules, and then sets them in order, in several writes. If the call fails, repeating it is safe. */
+  setAll(schedules: Iterable<StoredScheduleEntry<V>>, options: CallOptions = {}): Promise<Changed> {
+    return withCron((cron) => cron.setSchedules(this.#queue, schedules, options));
+  }
+
+  /** Returns a schedule with its recent runs; undefined if it does not exist. */
+  get(id: Name, options: ReadOptions = {}): Promise<StoredScheduleInfo<V> | undefined> {
+    return withCron((cron) => cron.getSchedule(this.#queue, id, options));
+  }
+
+  /** Yields the schedules in the order of their ids. It reads them in pages, not from one snapshot. */
+  list(options: ReadOptions = {}): AsyncIterableIterator<StoredScheduleInfo<V>> {
+    const queue = this.#queue;
+    return queue.at.iterate(options, async function* (read) {
+      yield* await withCron((cron) => cron.listSchedules(queue, read));
+    });
+  }
+
+  /** Removes one schedule or several, but not the jobs that they have put. */
+  delete(ids: Name | readonly Name[], options: CallOptions = {}): Promise<Changed> {
+    return withCron((cron) => cron.deleteSchedules(this.#queue.at, ids, options));
+  }
+
+  /**
+   * Puts a job for the schedule now, whatever its `overlap` is. The job waits for earlier runs, and the occurrences stay as they are.
+   *
+   * @throws SmaltiError `REJECTED` if the schedule does not exist.
+   */
+  runNow(id: Name, options: CallOptions = {}): Promise<PutResult> {
+    return withCron((cron) => cron.runNow(this.#queue.at, id ?? '', options));
+  }
+}

@@ -1,0 +1,100 @@
+import { type OptionNames, SmaltiError } from '@smalti/core';
+import { OVERLAPS } from '@smalti/keyspace/wire';
+import type { Backend } from '../../backend/state-view.ts';
+import { badOption } from '../../calls/option-checks.ts';
+import { toStored } from '../../calls/stored-text.ts';
+import { type Subject, warnOnce } from '../../calls/warnings.ts';
+import { storedJson } from '../model/job-info.ts';
+import { milliseconds } from '../model/job-options.ts';
+import { Calendar } from './calendar.ts';
+import type { Spec, TimingOptions } from './schedule-types.ts';
+
+/** The machine version that introduced overlap policies, recent runs and stored schedules. */
+export const CRON_SINCE = 5;
+const DEFAULT_GRACE_MS = 60_000;
+const MIN_GRACE_MS = 1_000;
+/** Each timing may keep a parsed pattern of its own alive. */
+const MAX_CACHED_TIMINGS = 250;
+
+export const TIMING_OPTIONS: OptionNames<TimingOptions> = {
+  timeZone: true,
+  graceMs: true,
+  missed: true,
+  overlap: true,
+};
+
+/** A checked declaration. */
+export interface Timing {
+  readonly spec: Spec;
+  /** The stored form. Processes whose texts are equal share one declaration. */
+  readonly text: string;
+  /** An occurrence that is later than this gets no job; null if no occurrence is skipped for that. */
+  readonly skipAfterMs: number | null;
+  readonly calendar: Calendar;
+}
+
+/** The timings by their texts, because many stored schedules share one. */
+const timings = new Map<string, Timing>();
+
+/** @param where names the schedule in errors. @throws SmaltiError `BAD_OPTION` */
+export function timingOf(where: string, expression: string, options: TimingOptions): Timing {
+  const { timeZone = 'UTC', missed = 'once', overlap = 'queue' } = options;
+  if (typeof expression !== 'string')
+    throw badOption(where, 'the expression', expression, "a string, such as '0 3 * * *'");
+  if (missed !== 'once' && missed !== 'skip') throw badOption(where, 'missed', missed, "'once' or 'skip'");
+  if (!OVERLAPS.includes(overlap)) throw badOption(where, 'overlap', overlap, "'queue', 'skip' or 'latest'");
+  const graceMs = milliseconds(where, 'graceMs', options.graceMs ?? DEFAULT_GRACE_MS, MIN_GRACE_MS);
+  const spec = { expression, timeZone, missed, graceMs, overlap };
+  // Without `overlap`, the text must be that of release 0.3.0, whose processes then share the declaration.
+  const text = toStored(
+    JSON.stringify({ ...spec, overlap: overlap === 'queue' ? undefined : overlap }),
+    'the schedule',
+  );
+  const timing = timings.get(text) ?? {
+    spec,
+    text,
+    skipAfterMs: missed === 'skip' ? graceMs : null,
+    calendar: calendarOf(where, spec),
+  };
+  if (timings.size === MAX_CACHED_TIMINGS) timings.clear();
+  timings.set(text, timing);
+  return timing;
+}
+
+/** Reads a stored text, which any client may have written. @throws SmaltiError `BAD_OPTION` */
+export function timingIn(where: string, text: string): Timing {
+  const known = timings.get(text);
+  if (known !== undefined) return known;
+  const spec = { ...(storedJson(text) as Spec) };
+  return timingOf(where, spec.expression, spec);
+}
+
+function calendarOf(where: string, { expression, timeZone }: Spec): Calendar {
+  try {
+    return new Calendar(expression, timeZone);
+  } catch (cause) {
+    const { message } = cause as Error;
+    const what = /time zone/i.test(message) ? `time zone "${timeZone}"` : `expression "${expression}"`;
+    const text = `${where}: invalid ${what}: ${message}`;
+    throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied', cause });
+  }
+}
+
+/** Warns of an expression or a time zone that is valid, but probably means something else to its author. */
+export function warnOfMisleadingTiming(at: Subject, { expression, timeZone }: Spec): void {
+  if (/^(?!UTC|UCT|GMT|[CEMW]ET)[a-z]{3}$/i.test(timeZone))
+    warnOnce(at, 'timeZone', () => {
+      const { timeZone: resolved } = new Intl.DateTimeFormat('en-US', { timeZone }).resolvedOptions();
+      return `the time zone "${timeZone}" is ambiguous, and is read as ${resolved}; use an IANA name such as Europe/London`;
+    });
+  if (/\?\s+\S+\s+\d\S*\s*$/.test(expression))
+    warnOnce(
+      at,
+      'weekday',
+      () => `in "${expression}", weekday 1 is Monday, not Sunday as in Quartz; use names such as MON`,
+    );
+}
+
+export function hasCronVersion(client: Backend): boolean {
+  return (client.machineVersion?.() ?? 0) >= CRON_SINCE;
+}

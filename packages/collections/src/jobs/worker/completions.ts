@@ -1,0 +1,60 @@
+import type { Timer } from '@smalti/core';
+import { type JobTerms, type KvResult, MAX_JOBS_PER_ENTRY, type TakenJob } from '@smalti/keyspace/wire';
+import { valuesOf } from '../../calls/results.ts';
+import type { StoredKey } from '../../keys/stored-key.ts';
+
+/** A request for the next jobs. */
+type Take = readonly [terms: JobTerms, count: number];
+
+interface Batch {
+  readonly leases: [id: string, token: number][];
+  readonly timer: Timer;
+  /** Resolves with the ids of the jobs whose leases were lost. */
+  readonly lost: Promise<ReadonlySet<string | null>>;
+  readonly sent: (result: Promise<KvResult>) => void;
+}
+
+/**
+ * Collects the acknowledgements of a queue's workers, so that they share one log entry with the next request for jobs (a take). If no
+ * take follows at once, the acknowledgements are sent alone. Sharing an entry requires state machine version 4.
+ */
+export class Completions {
+  readonly #at: StoredKey;
+  #batch: Batch | null = null;
+
+  constructor(at: StoredKey) {
+    this.#at = at;
+  }
+
+  /** Resolves with false if the job's lease was lost. */
+  add({ id, token }: TakenJob): Promise<boolean> {
+    if (this.#batch?.leases.length === MAX_JOBS_PER_ENTRY) void this.send(null);
+    this.#batch ??= this.#begin();
+    this.#batch.leases.push([id, token]);
+    return this.#batch.lost.then((lost) => !lost.has(id));
+  }
+
+  /**
+   * Sends the collected acknowledgements together with the request for the next jobs, and returns the result. Returns null if there are
+   * no acknowledgements.
+   */
+  send(next: Take | null): Promise<KvResult> | null {
+    if (this.#batch === null) return null;
+    const { leases, timer, sent } = this.#batch;
+    this.#batch = null;
+    timer.cancel();
+    const result = this.#at
+      .execute({ op: 'finishjobs', name: this.#at.key, leases, next }, {})
+      .then((answer) => answer.result);
+    sent(result);
+    return result;
+  }
+
+  #begin(): Batch {
+    let sent: Batch['sent'] = () => {};
+    const lost = new Promise<KvResult>((resolve) => {
+      sent = resolve;
+    }).then((result) => new Set(valuesOf((result.kind === 'results' && result.results[2]) || result)));
+    return { leases: [], timer: this.#at.client.clock.setTimer(0, () => void this.send(null)), lost, sent };
+  }
+}

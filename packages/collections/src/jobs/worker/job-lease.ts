@@ -1,0 +1,390 @@
+import { onAbort, SmaltiError, type Timer } from '@smalti/core';
+import {
+  type JobTerms,
+  type KvPlainCommand,
+  MAX_PROGRESS_BYTES,
+  MAX_RESULT_BYTES,
+  shownId,
+  type TakenJob,
+} from '@smalti/keyspace/wire';
+import type { CallOptions } from '../../backend/keyspace-client.ts';
+import { integerOf, processFailure } from '../../calls/results.ts';
+import { toStored, toText } from '../../calls/stored-text.ts';
+import { warnOfJsonLoss } from '../../keys/json-losses.ts';
+import type { StoredKey } from '../../keys/stored-key.ts';
+import { RENEW_SHARE, SAFE_SHARE } from '../../locks/claim.ts';
+import type { Shutdown } from '../../waiting/shutdown.ts';
+import { type Failure, failureOf } from '../model/job-error.ts';
+import { hasVersion5 } from '../model/queue-state.ts';
+import type { Cancellations } from './cancellations.ts';
+import type { Completions } from './completions.ts';
+import { noteRefusal } from './refusals.ts';
+
+type How = Extract<KvPlainCommand, { readonly op: 'settle' }>['how'];
+
+/** The dependencies that the leases of one queue share in this process. */
+export interface LeaseContext {
+  readonly at: StoredKey;
+  readonly shutdown: Shutdown;
+  readonly cancellations: Cancellations;
+  /** True if the queue has a codec of its own, which the program may expect to apply to results too. */
+  readonly hasCodec: boolean;
+}
+
+/** The lease on one job that this process has taken: it sends the job's commands, extends the lease, and takes part in the shutdown. */
+export class JobLease {
+  readonly at: StoredKey;
+  readonly job: TakenJob;
+  readonly id: string;
+  /** The options that apply to this job. */
+  readonly terms: JobTerms;
+  /** Why the attempt has failed, once {@link fail} was called. */
+  failure: Failure | undefined;
+  readonly #shutdown: Shutdown;
+  readonly #cancellations: Cancellations;
+  readonly #takenAt: number;
+  readonly #hasCodec: boolean;
+  readonly #unregister: (() => void)[];
+  /** Most handlers never read the signal, so it is created on demand. */
+  #controller: AbortController | null = null;
+  #abortReason: unknown;
+  #lostReason: unknown;
+  /** The next progress report to send, and a promise that resolves when all pending reports have been sent. */
+  #nextProgress: string | null = null;
+  #progressSent: Promise<void> | null = null;
+  /** The end of the lease on the local clock. */
+  #until: number;
+  #expiry: Timer | null = null;
+  #renewal: Timer | null = null;
+  #isRunning = false;
+  #isReported = false;
+  #isDisposed = false;
+  #isCancelled = false;
+  /** The command that ends the job, once it is sent. Only the first such command counts, unless it fails. */
+  #end: Promise<void> | null = null;
+  /** Set once it is certain that the job no longer belongs to this worker. */
+  #refusal: SmaltiError | null = null;
+
+  /** @param sentAt the local time just before the job was requested. The lease is measured from this time. */
+  constructor(
+    { at, shutdown, cancellations, hasCodec }: LeaseContext,
+    job: TakenJob,
+    terms: JobTerms,
+    sentAt: number,
+  ) {
+    this.#cancellations = cancellations;
+    this.at = at;
+    this.job = job;
+    this.id = shownId(job.id);
+    this.terms = terms;
+    this.#shutdown = shutdown;
+    this.#takenAt = sentAt;
+    this.#hasCodec = hasCodec;
+    this.#until = sentAt + SAFE_SHARE * terms.leaseMs;
+    this.#watchExpiry();
+    this.#unregister = [
+      cancellations.subscribe(),
+      shutdown.begin(() => this.#handBack()),
+      onAbort([/* mark: aborts-job */ shutdown.timedOut], (reason) => {
+        this.#renewal?.cancel();
+        this.#lostReason ??= reason;
+        this.abort(reason);
+      }),
+    ];
+    // The listener runs at once if the client has already failed, and then needs the list.
+    this.#unregister.push(
+      onAbort([at.client.ended], () => {
+        const failure = processFailure(at.client);
+        if (failure === null) return;
+        if (!this.isEnded) this.#lose(failure);
+        this.#settled();
+      }),
+    );
+  }
+
+  get signal(): AbortSignal {
+    if (this.#controller === null) {
+      this.#controller = new AbortController();
+      if (!this.#isDisposed)
+        this.#unregister.push(this.#cancellations.watch(this.job.id, () => this.#cancel()));
+    }
+    if (this.#abortReason !== undefined) this.#controller.abort(this.#abortReason);
+    return this.#controller.signal;
+  }
+
+  /** The error with which the lease was lost or given up; undefined until then. */
+  get lostReason(): unknown {
+    return this.#lostReason;
+  }
+
+  /** True if `signal` has reported that the job was cancelled. */
+  get isCancelled(): boolean {
+    return this.#isCancelled;
+  }
+
+  get isEnded(): boolean {
+    return this.#end !== null;
+  }
+
+  get isLost(): boolean {
+    return this.#lostReason !== undefined || this.at.client.clock.now() >= this.#until;
+  }
+
+  /** How often the job has failed before this attempt. */
+  get failures(): number {
+    return this.job.attempt - 1 - this.job.lostLeases;
+  }
+
+  /** Keeps the lease extended while `work` runs. `work` must end the job. */
+  async during(work: () => Promise<void>): Promise<void> {
+    this.#isRunning = true;
+    this.#renewIn(this.#until - RENEW_SHARE * this.terms.leaseMs - this.at.client.clock.now());
+    try {
+      await work();
+    } finally {
+      this.#isRunning = false;
+      this.#dispose();
+    }
+  }
+
+  /** Aborts the signal. Only the first reason counts. */
+  abort(reason: unknown): void {
+    this.#abortReason ??= reason;
+    this.#controller?.abort(reason);
+  }
+
+  /** Calls `listener` when this process no longer follows the job: its attempt has ended, or `close()` has timed out. */
+  onDisposed(listener: () => void): void {
+    this.#unregister.push(listener);
+  }
+
+  done(options: CallOptions, result?: unknown): Promise<void> {
+    return this.#settle(() => this.#send(this.completion(result), options));
+  }
+
+  /**
+   * Like {@link done}, but the acknowledgement may share one command with those of other jobs and with the next request for jobs.
+   * Sharing a command requires a tracked job, and only state machine version 4 hands out tracked jobs.
+   */
+  doneAmong(completions: Completions, result: unknown): Promise<void> {
+    if (!this.job.isTracked || this.job.extras.keepResultMs > 0) return this.done({}, result);
+    return this.#settle(async () => {
+      if (!(await completions.add(this.job))) throw this.#refuse();
+    });
+  }
+
+  /**
+   * Returns the command that completes the job. A result that cannot be stored is dropped, and the job still completes, because its work
+   * is done.
+   */
+  completion(result: unknown): KvPlainCommand {
+    const { id, token, extras } = this.job;
+    if (extras.keepResultMs === 0) return this.command('done');
+    try {
+      return {
+        op: 'finish',
+        name: this.at.key,
+        id,
+        token,
+        result: this.#json('result', result, MAX_RESULT_BYTES),
+      };
+    } catch (error) {
+      this.at.client.logger.warn((error as Error).message, { queue: toText(this.at.key), job: this.id });
+      return this.command('done');
+    }
+  }
+
+  /** Retries the job after `delayMs`, or moves it to the dead-letter queue if that was its last attempt. A refusal costs no attempt. */
+  fail(delayMs: number, failure: Failure, options: CallOptions): Promise<void> {
+    const { refusal } = failure;
+    this.failure ??= failure;
+    if (refusal !== undefined && /* mark: refusal-is-free */ !this.isEnded) {
+      const back = this.command('back', Math.max(delayMs, noteRefusal(this.at, refusal, this.#takenAt)));
+      return this.#settle(() => this.#send(back, options));
+    }
+    const isLast =
+      /* mark: is-unrecoverable */ failure.isUnrecoverable || this.failures + 1 >= this.terms.attempts;
+    const reason = toStored(failure.reason, 'the reason');
+    const { id, token } = this.job;
+    const command: KvPlainCommand = isLast
+      ? {
+          op: 'bury',
+          name: this.at.key,
+          id,
+          token,
+          reason,
+          error: toStored(JSON.stringify(failure.error) ?? '', 'the error'),
+        }
+      : hasVersion5(this.at.client)
+        ? { op: 'failjob', name: this.at.key, id, token, delay: delayMs, reason }
+        : this.command('again', delayMs, reason);
+    return this.#settle(() => this.#send(command, options));
+  }
+
+  progress(value: unknown): Promise<void> {
+    this.#nextProgress = this.#json('progress', value, MAX_PROGRESS_BYTES);
+    if (this.isEnded) return Promise.resolve();
+    this.#progressSent ??= this.#sendProgress();
+    return this.#progressSent;
+  }
+
+  /** Gives the job back without counting the attempt. */
+  giveBack(delayMs = 0): Promise<void> {
+    return this.#settle(() => this.#send(this.command(/* mark: hands-back */ 'back', delayMs), {}));
+  }
+
+  async extend(options: CallOptions): Promise<void> {
+    const until = this.at.client.clock.now() + SAFE_SHARE * this.terms.leaseMs;
+    const { result } = await this.at.execute(this.command('keep', this.terms.leaseMs), options);
+    // A lease extension can be applied before or after the command that ends the job, so a refused extension is an error only if the job
+    // has not ended.
+    if (integerOf(result) !== 1 && !this.isEnded) throw this.#refuse();
+    if (integerOf(result) !== 1 || this.#expiry === null) return;
+    this.#until = Math.max(this.#until, until);
+    this.#watchExpiry();
+  }
+
+  /** Logs that the job's outcome has not reached the group, unless the loss of its lease has already been logged. */
+  reportUnsettled(error: unknown): void {
+    const why = error instanceof Error ? error.message : String(error);
+    this.#warn(this.#notMine(`its outcome could not be recorded, so it may run again: ${why}`));
+  }
+
+  /** Records that a transaction has acknowledged the job. */
+  endedElsewhere(): void {
+    this.#end = Promise.resolve();
+    this.#settled();
+  }
+
+  command(how: How, delay = 0, reason = ''): KvPlainCommand {
+    const { id, token } = this.job;
+    return { op: 'settle', name: this.at.key, id, token, how, delay, reason };
+  }
+
+  #settle(send: () => Promise<void>): Promise<void> {
+    if (this.#refusal !== null) return Promise.reject(this.#refusal);
+    this.#end ??= this.#shutdown.track(send()).then(
+      () => this.#settled(),
+      (error) => {
+        this.#end = null;
+        throw error;
+      },
+    );
+    return this.#end;
+  }
+
+  async #sendProgress(): Promise<void> {
+    const { id, token } = this.job;
+    for (let value = this.#nextProgress; value !== null && !this.isEnded; value = this.#nextProgress) {
+      this.#nextProgress = null;
+      await this.at.execute({ op: 'progress', name: this.at.key, id, token, value }, {}).catch(() => {});
+    }
+    this.#progressSent = null;
+  }
+
+  /** @throws SmaltiError `ENCODING` */
+  #json(what: 'result' | 'progress', value: unknown, maxBytes: number): string {
+    try {
+      const text = toStored(JSON.stringify(value) ?? '', what);
+      if (text.length > maxBytes)
+        throw new RangeError(`it has ${text.length} bytes, and the limit is ${maxBytes}`);
+      warnOfJsonLoss(this.at, what === 'result' ? 'a result' : 'a progress report', value, this.#hasCodec);
+      return text;
+    } catch (cause) {
+      const text = `${this.at.where}: the ${what} of job ${this.id} cannot be stored: ${failureOf(cause).reason}`;
+      throw new SmaltiError('ENCODING', text, { outcome: 'not-applied', cause });
+    }
+  }
+
+  async #send(command: KvPlainCommand, options: CallOptions): Promise<void> {
+    const { result } = await this.at.execute(command, options);
+    if (integerOf(result) !== 1) throw this.#refuse();
+  }
+
+  #refuse(): SmaltiError {
+    this.#refusal ??= this.#notMine(
+      'either its lease expired, and another worker may have it, or its queue was deleted',
+    );
+    this.#lose(this.#refusal);
+    this.#settled();
+    return this.#refusal;
+  }
+
+  #notMine(why: string): SmaltiError {
+    const text = `${this.at.where}: job ${this.id} no longer belongs to this worker: ${why}`;
+    return new SmaltiError('REJECTED', text, { outcome: 'not-applied', details: { reason: 'lost' } });
+  }
+
+  /**
+   * Gives the job back without counting the attempt. The handler may still be running, so the job stays invisible to other workers for
+   * the rest of its lease.
+   */
+  #handBack(): void {
+    if (!this.isEnded && this.#refusal === null) {
+      const leftMs = this.#until + (1 - SAFE_SHARE) * this.terms.leaseMs - this.at.client.clock.now();
+      this.giveBack(/* mark: rest-of-lease */ Math.max(0, Math.ceil(leftMs))).catch(() => {});
+      this.#refusal = this.#notMine('close() timed out waiting for it, so it will run again');
+      this.#warn(this.#refusal);
+    }
+    this.#dispose();
+  }
+
+  #renewIn(ms: number): void {
+    if (this.#shutdown.timedOut.aborted) return;
+    this.#renewal = this.at.client.clock.setTimer(Math.max(0, ms), () => {
+      if (this.at.client.ended.aborted) return;
+      this.#renewIn(this.terms.leaseMs / 3);
+      this.extend({}).catch(() => {});
+    });
+  }
+
+  #watchExpiry(): void {
+    const { clock } = this.at.client;
+    this.#expiry?.cancel();
+    this.#expiry = clock.setTimer(Math.max(0, this.#until - clock.now()), () => {
+      const text = `${this.at.where}: the lease of job ${this.id} expired: the job was not finished or extended within ${this.terms.leaseMs} ms`;
+      // If the job is being ended, the reply to that command will show whether the lease was lost.
+      if (!this.isEnded) this.#lose(new SmaltiError('TIMEOUT', text));
+      if (!this.#isRunning) this.#dispose();
+    });
+  }
+
+  #cancel(): void {
+    this.#isCancelled = true;
+    const text = `${this.at.where}: job ${this.id} was cancelled`;
+    this.abort(new SmaltiError('ABORTED', text, { details: { reason: 'cancelled' } }));
+  }
+
+  #lose(error: SmaltiError): void {
+    this.#warn(error);
+    this.#lostReason ??= error;
+    this.abort(error);
+  }
+
+  #warn({ message }: SmaltiError): void {
+    if (this.#isReported) return;
+    this.#isReported = true;
+    this.at.client.logger.warn(message, {
+      queue: toText(this.at.key),
+      job: this.id,
+      attempt: this.job.attempt,
+    });
+  }
+
+  #settled(): void {
+    this.#stopTimers();
+    if (!this.#isRunning) this.#dispose();
+  }
+
+  #stopTimers(): void {
+    this.#renewal?.cancel();
+    this.#expiry?.cancel();
+    this.#expiry = null;
+  }
+
+  #dispose(): void {
+    this.#isDisposed = true;
+    this.#stopTimers();
+    for (const unregister of this.#unregister) unregister();
+  }
+}

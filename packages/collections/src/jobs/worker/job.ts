@@ -1,0 +1,209 @@
+import type { OptionNames } from '@smalti/core';
+import { createdAt, jobsKey, type KvPlainCommand, notesIn, runNoteIn } from '@smalti/keyspace/wire';
+import {
+  CALL_OPTIONS,
+  type CallOptions,
+  type Condition,
+  callOf,
+  dateOf,
+} from '../../backend/keyspace-client.ts';
+import { toNumber } from '../../calls/option-checks.ts';
+import { toText } from '../../calls/stored-text.ts';
+import type { Values } from '../../keys/values.ts';
+import { warnOfIneffective, warnOfTimestamp } from '../model/ineffective-options.ts';
+import { failureOf, statedFailure } from '../model/job-error.ts';
+import { type FailedAttempt, failedAttemptsOf, storedJson } from '../model/job-info.ts';
+import type { TraceContext } from '../model/tracing.ts';
+import type { JobLease } from './job-lease.ts';
+
+/** The options of {@link Job.done}. */
+export interface DoneOptions extends CallOptions {
+  /** The job's result, which is stored as JSON if the job was put with `keepResultMs`. */
+  readonly result?: unknown;
+}
+
+const DONE_OPTIONS: OptionNames<DoneOptions> = { ...CALL_OPTIONS, result: true };
+
+/** The options of {@link Job.retry}. */
+export interface RetryOptions extends CallOptions {
+  /** Why the attempt failed. The reason is stored if the job moves to the dead-letter queue. */
+  readonly reason?: string;
+  /**
+   * The error of the attempt. It is stored if the job moves to the dead-letter queue, and supplies the reason if `reason` is not given.
+   * An `UnrecoverableError` moves the job to the dead-letter queue without further attempts. If the group has refused a call for lack
+   * of memory or of a quorum, the attempt is not counted.
+   */
+  readonly error?: unknown;
+}
+
+const RETRY_OPTIONS: OptionNames<RetryOptions> = { ...CALL_OPTIONS, reason: true, error: true };
+
+/**
+ * A job that this process has taken. Jobs run at least once: if the worker neither ends the job nor extends its lease within `leaseMs`,
+ * another worker takes it, and the first worker's calls on the job are rejected.
+ */
+export class Job<V> {
+  /** The job's id, which stays the same across attempts. It can serve as an idempotency key. */
+  readonly id: string;
+  /** The number of this attempt, starting at 1. A run that a shutdown interrupted does not count. */
+  readonly attempt: number;
+  /** How many earlier attempts have failed. */
+  readonly failures: number;
+  /** The job moves to the dead-letter queue when it has failed this often. This attempt is its last if `failures + 1` reaches that. */
+  readonly maxAttempts: number;
+  /** How many earlier attempts have lost their lease. */
+  readonly lostLeases: number;
+  /** The `key` with which the job was put. */
+  readonly key: string | undefined;
+  /** The stored schedule that has put the job, and the time of the occurrence or of `runNow`. */
+  readonly schedule: { readonly id: string; readonly scheduledAt: Date } | undefined;
+  /**
+   * A condition for a transaction: the transaction is applied only if no other worker has the job. `tx.done` adds this condition
+   * automatically.
+   */
+  readonly held: Condition;
+  readonly #lease: JobLease;
+  readonly #values: Values<V>;
+  #decoded: { readonly value: V } | null = null;
+  #createdAt: Date | undefined;
+  #errors: readonly FailedAttempt[] | undefined;
+  #traceContext: TraceContext | undefined;
+
+  /** Instances are created by `WorkQueue`. */
+  constructor(lease: JobLease, values: Values<V>) {
+    const { at, job } = lease;
+    this.id = lease.id;
+    this.attempt = job.attempt;
+    this.failures = lease.failures;
+    this.maxAttempts = lease.terms.attempts;
+    this.lostLeases = job.lostLeases;
+    this.key = job.key === '' ? undefined : toText(job.key);
+    const run = job.notes ? runNoteIn(notesIn(job.notes).run) : null;
+    this.schedule = !run?.id ? undefined : { id: toText(run.id), scheduledAt: new Date(run.at) };
+    this.held = { key: jobsKey(at.key), member: job.id, token: job.token };
+    this.#lease = lease;
+    this.#values = values;
+  }
+
+  /** The job's data. It is decoded once for each attempt, and changes to it are not stored. @throws SmaltiError `ENCODING` if the queue's codec cannot decode it. */
+  get value(): V {
+    this.#decoded ??= { value: this.#values.fromStored(this.#lease.job.value, this.id) };
+    return this.#decoded.value;
+  }
+
+  /** When the job was put. */
+  get createdAt(): Date {
+    this.#createdAt ??= dateOf(this.#lease.at.client, createdAt(this.#lease.job.id));
+    return this.#createdAt;
+  }
+
+  /** The errors of the last ten failed attempts, oldest first. An error is missing if memory was full, or the worker was of release 0.3.0. */
+  get errors(): readonly FailedAttempt[] {
+    this.#errors ??= failedAttemptsOf(this.#lease.at.client, notesIn(this.#lease.job.notes).errors);
+    return this.#errors;
+  }
+
+  /** The producer's trace context, for `propagation.extract` of OpenTelemetry. It is empty unless the producer's queue has `telemetry`. */
+  get traceContext(): TraceContext {
+    this.#traceContext ??= { ...(storedJson(notesIn(this.#lease.job.notes).trace) as TraceContext) };
+    return this.#traceContext;
+  }
+
+  /**
+   * Aborts when the lease is lost, at the time limit, when the job is cancelled, or when `close()` times out waiting for the job. A handler that
+   * stops early should throw. A client with 768 or more subscriptions learns of a cancellation only a round trip after this property is first read.
+   */
+  get signal(): AbortSignal {
+    return this.#lease.signal;
+  }
+
+  /** True once this worker has ended the job, or is about to. */
+  get ended(): boolean {
+    return this.#lease.isEnded;
+  }
+
+  /** True if another worker may have the job. Unlike `signal`, this is up to date right after synchronous work. */
+  get lost(): boolean {
+    return this.#lease.isLost;
+  }
+
+  /** Acknowledges the job, which removes it. @throws SmaltiError `REJECTED` if the lease is lost, or an error of the group. */
+  async done(options: DoneOptions = {}): Promise<void> {
+    const call = this.#lease.at.callOf(options, DONE_OPTIONS);
+    this.#warnIfDropped(options.result);
+    await this.#lease.done(call, options.result);
+  }
+
+  /**
+   * Reports how far the job has come, as JSON of up to 16 KiB. Reports are best effort: while a report is being sent, only the newest of
+   * the later reports is kept, and a report that the group does not store is dropped. The promise need not be awaited, and never rejects.
+   *
+   * @throws SmaltiError `ENCODING` if the value is too large or is not JSON.
+   */
+  progress(value: unknown): Promise<void> {
+    return this.#lease.progress(value);
+  }
+
+  /**
+   * Fails this attempt. The job can be taken again after `delayMs`, by default at once; after its last attempt it moves to the dead-letter queue.
+   *
+   * @throws SmaltiError `REJECTED` if the lease is lost, or an error of the group.
+   */
+  async retry(delayMs?: number, options: RetryOptions = {}): Promise<void> {
+    const { at } = this.#lease;
+    const { reason, error, ...call } = at.options(options, RETRY_OPTIONS);
+    const delay = this.#delayOf(delayMs);
+    if (delayMs == null && this.#lease.job.extras.backoff !== null) warnOfIneffective(at, 'backoff');
+    // Callers may also pass the error itself as `reason`.
+    const thrown = error ?? (typeof reason === 'string' ? undefined : reason);
+    const failure = thrown === undefined ? statedFailure('') : failureOf(thrown);
+    const stated = typeof reason === 'string' ? statedFailure(reason) : failure;
+    await this.#lease.fail(delay, { ...failure, reason: stated.reason }, callOf(call));
+  }
+
+  /** Extends the lease to `leaseMs` from now. @throws SmaltiError `REJECTED` if the lease is lost, or an error of the group. */
+  async extend(options: CallOptions = {}): Promise<void> {
+    if (!this.ended) await this.#lease.extend(options);
+  }
+
+  /**
+   * Gives the job back as if it had not been taken, so the attempt is not counted. It can be taken again after `delayMs`, by default at once,
+   * and keeps its turn among the jobs of its key.
+   */
+  async giveBack(delayMs?: number): Promise<void> {
+    // A program may use this method as a listener, which receives an error or an event.
+    const given: unknown = delayMs;
+    await this.#lease.giveBack(
+      given instanceof Error || 'target' in Object(given) ? 0 : this.#delayOf(delayMs),
+    );
+  }
+
+  /** The transaction step with which `tx.done` acknowledges the job. */
+  get ending(): KvPlainCommand {
+    return this.endingWith(undefined);
+  }
+
+  /** Returns the same transaction step as `ending`, but with a result. */
+  endingWith(result: unknown): KvPlainCommand {
+    this.#warnIfDropped(result);
+    return this.#lease.completion(result);
+  }
+
+  /** `tx.done` calls this when its transaction was applied. */
+  endedElsewhere(): void {
+    this.#lease.endedElsewhere();
+  }
+
+  #delayOf(delayMs: number | undefined): number {
+    const { at } = this.#lease;
+    const delay = at.whole('delayMs', Math.ceil(Math.max(0, toNumber(at.where, 'delayMs', delayMs ?? 0))), 0);
+    warnOfTimestamp(at, delay);
+    return delay;
+  }
+
+  /** A handler may return a value by accident, but a result that is passed explicitly is meant to be read. */
+  #warnIfDropped(result: unknown): void {
+    const { at, job } = this.#lease;
+    if (result !== undefined && job.extras.keepResultMs === 0) warnOfIneffective(at, 'result');
+  }
+}

@@ -1,0 +1,301 @@
+import { type OptionNames, SmaltiError } from '@smalti/core';
+import { effectiveTerms, type JobExtras, NO_TERMS } from '@smalti/keyspace/wire';
+import type { Schema } from '../../backend/keyspace-client.ts';
+import { badOption, wholeNumber } from '../../calls/option-checks.ts';
+import { isFinal } from '../../calls/results.ts';
+import { toText } from '../../calls/stored-text.ts';
+import type { Values } from '../../keys/values.ts';
+import { aborting, firstOf, Notifier } from '../../waiting/deadline.ts';
+import type { Shutdown } from '../../waiting/shutdown.ts';
+import { warnOfIneffective } from '../model/ineffective-options.ts';
+import { failureOf, isInterruption } from '../model/job-error.ts';
+import { MAX_COUNT } from '../model/job-options.ts';
+import {
+  QUEUE_LIMITS,
+  type QueueLimits,
+  sendUntilApplied,
+  settingsCommands,
+} from '../model/queue-settings.ts';
+import type { ResultWaiters } from '../model/result-waiters.ts';
+import type { JobTracing } from '../model/tracing.ts';
+import { Job } from './job.ts';
+import type { JobLease } from './job-lease.ts';
+import { retryDelayMs } from './retry-delay.ts';
+import { RETRY_MS, type Taker } from './taker.ts';
+import { withinTimeLimit } from './time-limit.ts';
+
+/** The options of a worker. If queue limits are given, the worker stores them in the group before it takes its first job. */
+export interface WorkOptions extends QueueLimits {
+  /** Stops the worker from taking more jobs. */
+  readonly signal?: AbortSignal;
+  /** How many jobs the worker runs at a time. Default 1. */
+  readonly concurrency?: number;
+  /**
+   * The delay before a failed job is retried, in milliseconds: a number, or a function of `job.attempt`. Default: one second, doubling with
+   * each attempt up to five minutes. The `backoff` that a producer has set overrides it.
+   */
+  readonly retryMs?: number | ((attempt: number) => number);
+  /**
+   * The policy for a handler that ignores `job.signal` after its time limit. With `wait`, the default, it counts against `concurrency` until
+   * it ends. With `abandon`, the worker stops counting it when its attempt has failed, so any number of such handlers can pile up.
+   */
+  readonly onTimeLimit?: 'wait' | 'abandon';
+  /**
+   * With `true`, an attempt fails before its handler runs if the job's value does not match the queue's `schema`. By default such a job
+   * runs, and a warning is logged. `false` skips the check.
+   *
+   * A job holds what the producer's schema has returned. If that schema transforms its input, pass a schema of the stored value here;
+   * `job.value` is then the output of this one.
+   */
+  readonly validate?: boolean | Schema<unknown>;
+}
+
+export const WORK_OPTIONS: OptionNames<WorkOptions> = {
+  ...QUEUE_LIMITS,
+  signal: true,
+  concurrency: true,
+  retryMs: true,
+  onTimeLimit: true,
+  validate: true,
+};
+
+/** Handles one job. What it returns is the job's result. */
+export type Work<V> = (job: Job<V>) => unknown;
+
+/** The state that all queues and workers of a process share. */
+export class ProcessWorkers {
+  readonly shutdown: Shutdown;
+  /**
+   * True while this process isolates a suspect (a job that keeps losing its lease). A crash ends the whole process, so the process runs
+   * only one suspect at a time, across all queues.
+   */
+  isIsolating = false;
+  readonly isolationEnded = new Notifier();
+  /** Keyed by the names of the queues whose results are awaited. */
+  readonly resultWaiters = new Map<string, ResultWaiters>();
+
+  constructor(shutdown: Shutdown) {
+    this.shutdown = shutdown;
+  }
+}
+
+/** The loop behind `WorkQueue.work`. */
+export class Worker<V> {
+  readonly #taker: Taker;
+  readonly #values: Values<V>;
+  readonly #process: ProcessWorkers;
+  readonly #handler: Work<V>;
+  readonly #concurrency: number;
+  readonly #retryMs: WorkOptions['retryMs'];
+  readonly #abandonsHandlers: boolean;
+  readonly #defaults: JobExtras;
+  readonly #tracing: JobTracing | null;
+  readonly #limits: ReturnType<typeof settingsCommands>;
+  readonly #stop: AbortSignal;
+  readonly #jobEnded = new Notifier();
+  /** The number of jobs whose handlers are running. */
+  #running = 0;
+  /** The number of running jobs, plus the jobs whose outcome the group has not confirmed yet. */
+  #unsettled = 0;
+
+  /** @throws SmaltiError `BAD_OPTION` */
+  constructor(
+    taker: Taker,
+    values: Values<V>,
+    process: ProcessWorkers,
+    handler: Work<V>,
+    options: WorkOptions & {
+      readonly signal: AbortSignal;
+      readonly defaults: JobExtras;
+      readonly tracing: JobTracing | null;
+    },
+  ) {
+    this.#taker = taker;
+    this.#values = values;
+    this.#process = process;
+    this.#handler = handler;
+    this.#concurrency = wholeNumber(taker.at.where, 'concurrency', options.concurrency ?? 1, 1);
+    this.#retryMs = options.retryMs;
+    const onTimeLimit = options.onTimeLimit ?? 'wait';
+    if (onTimeLimit !== 'wait' && onTimeLimit !== 'abandon')
+      throw badOption(taker.at.where, 'onTimeLimit', onTimeLimit, "'wait' or 'abandon'");
+    this.#abandonsHandlers = onTimeLimit === 'abandon';
+    this.#defaults = options.defaults;
+    this.#tracing = options.tracing;
+    this.#limits = settingsCommands(taker.at, options);
+    this.#stop = options.signal;
+  }
+
+  /** Runs jobs until the signal aborts or the group is closed, and then waits for the running jobs. */
+  run(): Promise<void> {
+    return this.#taker.following(() => this.#run(), true);
+  }
+
+  async #run(): Promise<void> {
+    const { clock } = this.#taker.at.client;
+    const signal = this.#stop;
+    const interrupt = {
+      holds: () => !this.#process.isIsolating && this.#taker.hasSuspects,
+      changed: this.#process.isolationEnded.listen,
+    };
+    const free = (): number => Math.min(this.#concurrency - this.#running, MAX_COUNT);
+    try {
+      for (const command of /* mark: worker-limits */ this.#limits)
+        await sendUntilApplied(this.#taker.at, () => command, 'store the limits of the worker', signal);
+      while (!signal.aborted) {
+        if (free() === 0)
+          await this.#jobEnded.until(
+            clock,
+            () => free() > 0 || signal.aborted,
+            Number.POSITIVE_INFINITY,
+            aborting(signal),
+          );
+        else if (interrupt.holds()) await this.#isolateSuspect();
+        else for (const lease of await this.#taker.take(free, { signal }, interrupt)) void this.#start(lease);
+      }
+    } catch (error) {
+      const isClosed = error instanceof SmaltiError && error.code === 'GROUP_CLOSED';
+      if (!isClosed && !signal.aborted) throw error;
+    } finally {
+      await this.#jobEnded.until(clock, () => this.#unsettled === 0);
+    }
+  }
+
+  /**
+   * Runs a suspect (a job that keeps losing its lease) in isolation, so that another crash counts against that job alone. The worker
+   * stops taking other jobs. That pause lasts at most one lease duration before the suspect starts, and at most one lease duration after
+   * it has started. These limits keep a long job from stalling the queue.
+   */
+  async #isolateSuspect(): Promise<void> {
+    const taker = this.#taker;
+    const { clock } = taker.at.client;
+    const stopping = aborting(this.#stop);
+    const isIdle = (): boolean => this.#unsettled === 0 || this.#stop.aborted;
+    const endIsolation = (): void => {
+      this.#process.isIsolating = false;
+      this.#process.isolationEnded.notify();
+    };
+    let ended = Promise.resolve();
+    this.#process.isIsolating = true;
+    try {
+      const { leaseMs } = effectiveTerms(NO_TERMS, taker.terms);
+      const isOver = (): boolean => isIdle() || !taker.hasSuspects || taker.at.client.ended.aborted;
+      await this.#jobEnded.until(clock, isOver, leaseMs, stopping, ...taker.changes);
+      const lease = taker.hasSuspects ? await taker.takeSuspect(this.#stop) : undefined;
+      if (lease === undefined) return;
+      let hasEnded = false;
+      ended = this.#start(lease, () => {
+        hasEnded = true;
+      });
+      if (lease.job.lostLeases > 0)
+        await this.#jobEnded.until(
+          clock,
+          () => hasEnded || this.#stop.aborted,
+          lease.terms.leaseMs,
+          stopping,
+        );
+    } finally {
+      void ended.then(endIsolation);
+    }
+  }
+
+  /** Never rejects. */
+  async #start(lease: JobLease, ended?: () => void): Promise<void> {
+    this.#running++;
+    this.#unsettled++;
+    await lease.during(() => this.#handle(lease)).catch(() => {});
+    this.#unsettled--;
+    ended?.();
+    this.#jobEnded.notify();
+  }
+
+  /**
+   * Runs a job and records its outcome. The job's concurrency slot is freed before the group has confirmed the outcome. The next request
+   * for jobs can therefore share a log entry with an acknowledgement, or share a commit with any other outcome.
+   */
+  async #handle(lease: JobLease): Promise<void> {
+    let end: () => Promise<void>;
+    let sent: Promise<void>;
+    try {
+      // Synchronous work in an earlier job of the batch may have used up this lease.
+      end = lease.isLost ? () => lease.giveBack() : await this.#attempt(lease);
+      sent = end();
+    } finally {
+      this.#running--;
+      if (lease.job.hasSlot) this.#taker.expectJob();
+      this.#jobEnded.notify();
+    }
+    for (; ; sent = end()) {
+      try {
+        return await sent;
+      } catch (error) {
+        if (isFinal(error) || lease.isLost) return lease.reportUnsettled(error);
+        await firstOf(lease.at.client.clock, RETRY_MS);
+      }
+    }
+  }
+
+  /** Runs the handler, and returns the call that records its outcome. */
+  async #attempt(lease: JobLease): Promise<() => Promise<void>> {
+    const { timedOut } = this.#process.shutdown;
+    const limitMs = lease.job.extras.timeLimitMs || this.#defaults.timeLimitMs;
+    const job = new Job(lease, this.#values);
+    const run = (): unknown => this.#handler(job);
+    const attempt = (): unknown =>
+      limitMs === 0 ? run() : withinTimeLimit(lease, limitMs, run, (ended) => this.#overran(ended, lease));
+    try {
+      const result = await (this.#tracing === null ? attempt() : this.#tracing.during(job, lease, attempt));
+      if (result !== undefined && this.#defaults.keepResultMs > 0 && lease.job.extras.keepResultMs === 0)
+        warnOfIneffective(lease.at, 'keepResultMs');
+      // A handler that returns after the close timeout may have returned early because of its signal.
+      return timedOut.aborted
+        ? () => lease.giveBack()
+        : () => lease.doneAmong(this.#taker.completions, result);
+    } catch (thrown) {
+      const isShutdown =
+        timedOut.aborted || (this.#stop.aborted && isInterruption(thrown, this.#stop.reason));
+      return isShutdown ? () => /* mark: interrupted-job */ lease.giveBack() : this.#failure(lease, thrown);
+    }
+  }
+
+  /** Applies `onTimeLimit` to a handler that still runs after its attempt has failed. Stopping the worker does not wait for the handler. */
+  #overran(ended: Promise<void>, { at, id }: JobLease): void {
+    const fate = this.#abandonsHandlers
+      ? "is abandoned while it still runs, because onTimeLimit is 'abandon'"
+      : "counts against concurrency until it ends; set onTimeLimit: 'abandon' to take other jobs meanwhile";
+    const text = `${at.where}: the handler of job ${id} ignores job.signal after its time limit, and ${fate}`;
+    at.client.logger.warn(text, { queue: toText(at.key), job: id });
+    if (this.#abandonsHandlers) return;
+    this.#running++;
+    void ended.then(() => {
+      this.#running--;
+      this.#jobEnded.notify();
+    });
+  }
+
+  /** Logs a failed attempt, and returns the call that records it. */
+  #failure(lease: JobLease, thrown: unknown): () => Promise<void> {
+    const { at, id, job, terms, lostReason } = lease;
+    // The handler has stopped because its lease ran out. The attempt counts as a lost lease, which has already been logged.
+    if (lostReason !== undefined && isInterruption(thrown, lostReason)) return async () => {};
+    // The group ends a cancelled job instead of running it again.
+    if (lease.isCancelled) return () => lease.giveBack();
+    const failure = failureOf(thrown);
+    if (failure.refusal !== undefined) return () => lease.fail(0, failure, {});
+    const { reason, error } = failure;
+    const fields = {
+      queue: toText(at.key),
+      job: id,
+      attempt: job.attempt,
+      of: terms.attempts,
+      reason,
+      error,
+    };
+    const what = lease.isEnded
+      ? 'a handler threw after it had ended its job, which changes nothing'
+      : 'a job has failed';
+    at.client.logger.warn(`${at.where}: ${what}`, fields);
+    const delayMs = retryDelayMs(lease, this.#retryMs, this.#defaults.backoff);
+    return () => lease.fail(delayMs, failure, {});
+  }
+}

@@ -1,0 +1,185 @@
+import { type Codec, decodeTrusted, jsonCodec, SmaltiError, textCodec } from '@smalti/core';
+import { dequal } from 'dequal';
+import type { Schema, ValueOptions } from '../backend/keyspace-client.ts';
+import { bytesOf, isBytes, kindOf, toStored, toText } from '../calls/stored-text.ts';
+import { warnOfJsonLoss } from './json-losses.ts';
+import type { StoredKey } from './stored-key.ts';
+
+/** All collections use this one instance, because watchers share decoded values only if they use the same codec object. */
+const json = jsonCodec<unknown>();
+
+/** Validates, encodes and decodes the values of one collection. */
+export class Values<V> {
+  readonly #at: Pick<StoredKey, 'client' | 'where'>;
+  readonly #where: string;
+  readonly codec: Codec<V>;
+  readonly #schema: Schema<V> | null;
+
+  constructor(
+    at: Pick<StoredKey, 'client' | 'where'>,
+    { codec = json as Codec<V>, schema }: ValueOptions<V> = {},
+  ) {
+    const { where } = at;
+    if (typeof codec?.encode !== 'function' || typeof codec.decode !== 'function')
+      throw bad(`${where}: codec is ${kindOf(codec)}, but must have encode and decode, like textCodec`);
+    if (schema !== undefined && typeof schema?.['~standard']?.validate !== 'function')
+      throw bad(`${where}: schema is not a Standard Schema, such as one from Zod, Valibot or ArkType`);
+    this.#at = at;
+    this.#where = where;
+    this.codec = codec;
+    this.#schema = schema ?? null;
+  }
+
+  /**
+   * Validates and encodes a value. It returns a promise only for an asynchronous schema, so that writes without such a schema are sent in call order.
+   *
+   * @throws SmaltiError `BAD_OPTION` if the schema rejects the value, `ENCODING` if the codec rejects it.
+   */
+  toStored(value: V): string | Promise<string> {
+    if (this.#schema === null) return this.#written(value);
+    const result = this.#schema['~standard'].validate(value);
+    if (result instanceof Promise) return result.then((each) => this.#written(this.#checked(each)));
+    return this.#written(this.#checked(result));
+  }
+
+  /**
+   * Validates a value that was read, and returns the schema's output. It returns a promise only for an asynchronous schema.
+   *
+   * @param advice is added to the error message.
+   * @throws SmaltiError `BAD_OPTION`
+   */
+  validated(value: V, advice = ''): V | Promise<V> {
+    const result = this.#schema?.['~standard'].validate(value) ?? { value };
+    return result instanceof Promise
+      ? result.then((each) => this.#checked(each, advice))
+      : this.#checked(result, advice);
+  }
+
+  get hasSchema(): boolean {
+    return this.#schema !== null;
+  }
+
+  /** Like `toStored`, for several values in order. */
+  allToStored(values: Iterable<V>): string[] | Promise<string[]> {
+    const stored = this.toArray(values).map((value) => this.toStored(value));
+    return stored.every((each) => typeof each === 'string') ? stored : Promise.all(stored);
+  }
+
+  /** @throws SmaltiError `BAD_OPTION` if `values` is not iterable, or is one value whose characters or bytes would be added separately. */
+  toArray(values: Iterable<V>): V[] {
+    const single = this.#kindOfSingleValue(values);
+    if (single !== null)
+      throw bad(`the values for ${this.#where} must be a list, not ${single}: pass [value] to add one value`);
+    if (typeof values?.[Symbol.iterator] === 'function') return Array.from(values);
+    throw bad(`the values for ${this.#where} must be an array or another iterable, not ${kindOf(values)}`);
+  }
+
+  /** A `Uint8Array` is a list of numbers if the codec can store numbers, but a `Buffer` always stands for one binary value. */
+  #kindOfSingleValue(values: unknown): string | null {
+    if (typeof values === 'string' || values instanceof String) return 'a string';
+    if (!isBytes(values)) return null;
+    if ('readUInt8' in values) return 'a Buffer';
+    return this.keepsContent(0 as V) ? null : 'bytes';
+  }
+
+  /** Returns false if the codec rejects a value, or stores it as an empty object. A schema may convert the value first, so it decides instead. */
+  keepsContent(value: V): boolean {
+    try {
+      return this.hasSchema || this.encoded(value) !== '{}';
+    } catch {
+      return false;
+    }
+  }
+
+  /** True if numbers are stored as decimal text, which the state machine can increment. */
+  get storesDecimals(): boolean {
+    try {
+      return this.codec === textCodec || toText(this.encoded(-12.5 as V)) === '-12.5';
+    } catch {
+      return false;
+    }
+  }
+
+  /**
+   * Returns true if the value that was read, `current`, equals `expected`. `current` is compared both with `expected` itself and with
+   * `expected` after an encoding round trip. A round trip can change a value, for example by turning a `Date` into text.
+   */
+  matches(current: V | undefined, expected: V | undefined): boolean {
+    if (dequal(current, expected)) return true;
+    if (current === undefined || expected === undefined) return false;
+    try {
+      return dequal(current, this.fromStored(this.encoded(expected)));
+    } catch {
+      return false;
+    }
+  }
+
+  #written(value: V): string {
+    const stored = this.encoded(value);
+    if (this.codec === json) warnOfJsonLoss(this.#at, 'a value', value);
+    return stored;
+  }
+
+  /** Encodes a value without validating it, to look it up. @throws SmaltiError `ENCODING` */
+  encoded(value: V): string {
+    try {
+      // These two codecs write UTF-8, which `toStored` can produce without an intermediate byte array.
+      const text = this.codec === json ? JSON.stringify(value) : this.codec === textCodec ? value : null;
+      if (typeof text === 'string') return toStored(text, 'its text');
+      const bytes = this.codec.encode(value);
+      if (bytes.length === 0 && (this.codec === json || isNothing(value))) {
+        const advice = value === undefined ? 'pass a value, such as null' : 'JSON omits it';
+        throw new TypeError(`${kindOf(value)} cannot be stored: ${advice}`);
+      }
+      return toStored(bytes, 'the output of its codec');
+    } catch (cause) {
+      throw new SmaltiError('ENCODING', `a value of ${this.#where} cannot be written: ${messageOf(cause)}`, {
+        outcome: 'not-applied',
+        cause,
+      });
+    }
+  }
+
+  /**
+   * @param name names the value in the error: its key, its index, or the id of its job.
+   * @throws SmaltiError `ENCODING`, for example if another program has written the value.
+   */
+  fromStored(stored: string, name?: string | number | (() => string)): V {
+    try {
+      // An empty string, which a Redis client can write, reads as undefined with the default codec.
+      return decodeTrusted(this.codec, bytesOf(stored));
+    } catch (cause) {
+      const key = typeof name === 'function' ? name() : name;
+      const advice =
+        this.codec === json
+          ? "; if another program wrote it, use that program's codec, such as { codec: textCodec } for plain strings"
+          : '';
+      const value = key === undefined ? 'a value' : `the value at ${JSON.stringify(key)}`;
+      const text = `${value} of ${this.#where} cannot be read: ${messageOf(cause)}${advice}`;
+      throw new SmaltiError('ENCODING', text, { cause, details: key === undefined ? {} : { key } });
+    }
+  }
+
+  #checked(result: Awaited<ReturnType<Schema<V>['~standard']['validate']>>, advice = ''): V {
+    if (result.issues === undefined) return result.value;
+    const texts = result.issues.map(({ message, path = [] }) => {
+      const place = path.map((part) => String(typeof part === 'object' ? part.key : part)).join('.');
+      return place === '' ? message : `${place}: ${message}`;
+    });
+    const text = `a value for ${this.#where} does not match its schema: ${texts.join('; ')}${advice && `. ${advice}`}`;
+    throw bad(text, { issues: result.issues });
+  }
+}
+
+function messageOf(cause: unknown): string {
+  return cause instanceof Error ? cause.message : String(cause);
+}
+
+/** JSON cannot represent functions, symbols and `undefined`, so `jsonCodec` encodes them as empty bytes. */
+function isNothing(value: unknown): boolean {
+  return value === undefined || typeof value === 'function' || typeof value === 'symbol';
+}
+
+function bad(text: string, details: Readonly<Record<string, unknown>> = {}): SmaltiError {
+  return new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied', details });
+}

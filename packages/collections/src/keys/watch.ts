@@ -1,0 +1,254 @@
+import { type OptionNames, onAbort, SmaltiError } from '@smalti/core';
+import type { KvQuery, KvResult } from '@smalti/keyspace/wire';
+import type { CallOptions } from '../backend/keyspace-client.ts';
+import { BARRIER, viewOf } from '../backend/local-view.ts';
+import type {
+  Backend,
+  Feed,
+  FeedChange,
+  FeedContent,
+  FeedStart,
+  FeedSubject,
+} from '../backend/state-view.ts';
+import { badOption } from '../calls/option-checks.ts';
+import { checked, isOfAnother } from '../calls/results.ts';
+import { aborting, firstOf, untilAnswered } from '../waiting/deadline.ts';
+import { type EventStream, eventIterator } from '../waiting/iterators.ts';
+import type { StoredKey } from './stored-key.ts';
+
+/** The options of `watch`. */
+export interface WatchOptions extends Pick<CallOptions, 'signal'> {
+  /**
+   * Where to begin. The `position` of a change resumes exactly after that change, in any process. A log index, such as `at`, begins after that
+   * write; if the write made several changes to the collection, they are all repeated. 0 begins with the whole content, and so does a
+   * position of another cluster or one beyond the log, as after a restore. Default: now, which on a client is when its
+   * node receives the request; see {@link EventStream.ready}.
+   */
+  readonly from?: number | string;
+  /** Receives the error for each value that cannot be decoded, and the watch skips that value. By default the error ends the loop. */
+  readonly onError?: (error: SmaltiError) => void;
+}
+
+const WATCH_OPTIONS: OptionNames<WatchOptions> = { signal: true, from: true, onError: true };
+
+/** Members of release 0.3.0 reject a position that names its cluster. None is left once this machine version is active. */
+const NAMED_POSITIONS_SINCE = 5;
+const POSITION = /^(\d{1,15})(?::(\d{1,15}|end)(?:@([0-9a-f]{32}))?)?$/;
+
+/** Where a change is in the log. */
+export interface Positioned {
+  /** The log index of the write. All changes of one write have the same index. */
+  readonly at: number;
+  /** An opaque text that identifies this change on every node of this cluster. Pass it as `from` to resume after it. */
+  readonly position: string;
+}
+
+/** The collection is empty now. */
+export interface Cleared extends Positioned {
+  readonly type: 'clear';
+}
+
+/**
+ * An event with the collection's whole content. It is sent instead of single changes when the reader has fallen too far behind, or when
+ * the whole collection was replaced.
+ */
+export interface Lagged<State> extends Positioned {
+  readonly type: 'lagged';
+  readonly state: State;
+}
+
+/** Decodes a value. It returns an empty array if the value is skipped. */
+export type Decode = <T>(read: () => T) => readonly T[];
+
+/** How one kind of collection turns stored changes into events. */
+export interface Watched<State, Event> {
+  /** The stored type of the collection. */
+  readonly type: FeedSubject['type'];
+  readonly codec: object;
+  readonly event: (change: FeedChange, place: Positioned) => Event;
+  /** The query that returns the whole content. */
+  readonly content: KvQuery;
+  /** Decodes the pages of the `content` query. Returns undefined if the collection is empty. */
+  readonly state: (pages: AsyncIterable<KvResult>, decode: Decode) => Promise<State | undefined>;
+  /** True if changes may be coalesced: one event then represents all earlier changes too. */
+  readonly merges?: boolean;
+}
+
+/**
+ * Yields the changes of a collection in order, as this process applies them, until the signal aborts or this process ends. A watcher
+ * buffers nothing, however slow it is: it keeps only a cursor in the shared change feed.
+ */
+export function watch<State, Event extends object>(
+  stored: StoredKey,
+  watched: Watched<State, Event>,
+  options: WatchOptions = {},
+): EventStream<Event | Cleared | Lagged<State>> {
+  const { from, ...read } = stored.options(options, WATCH_OPTIONS);
+  const start = from === undefined ? null : startOf(stored, from);
+  const { client, key } = stored;
+  const { type, content, merges = false } = watched;
+  // The feed starts now, so changes before the first `next()` are not missed.
+  const feed = viewOf(client).feed({ key, type, content, merges, from: start, signal: read.signal });
+  const iterator = eventIterator(
+    client,
+    read.signal,
+    (closed) => eventsOf(stored, watched, feed, read.onError, closed),
+    async (signal) => {
+      // A client's feed starts, or is refused, when its request reaches the node. The node answers a later read only after that.
+      await untilAnswered(client.clock, signal, () => client.query(BARRIER, 'weak', { signal }));
+      if (feed.failure != null) throw feed.failure;
+    },
+  );
+  onAbort([iterator.closed], () => feed.close());
+  return iterator;
+}
+
+async function* eventsOf<State, Event extends object>(
+  stored: StoredKey,
+  watched: Watched<State, Event>,
+  feed: Feed,
+  onError: WatchOptions['onError'],
+  closed: AbortSignal,
+): AsyncGenerator<Event | Cleared | Lagged<State>> {
+  const { client } = stored;
+  while (!closed.aborted) {
+    const change = feed.next();
+    if (change === null) {
+      await firstOf(client.clock, Number.POSITIVE_INFINITY, feed.changed, aborting(closed));
+    } else if (change === 'content') {
+      let event: Cleared | Lagged<State> | undefined;
+      while (event === undefined && !closed.aborted)
+        event = await wholeOf(feed.content(), watched, stored, onError);
+      if (event !== undefined) yield event;
+    } else {
+      const event = eventOf(change, watched, client, onError);
+      if (event !== undefined) yield event;
+    }
+  }
+}
+
+/** @throws SmaltiError `BAD_OPTION` */
+function startOf(stored: StoredKey, from: number | string): FeedStart {
+  if (typeof from !== 'string') return { index: stored.whole('from', from, 0) };
+  const [, index, ordinal, cluster] = POSITION.exec(from) ?? [];
+  if (index === undefined) throw badOption(stored.where, 'from', from, 'the `position` or `at` of a change');
+  if (ordinal === undefined) return { index: Number(index) };
+  return {
+    index: Number(index),
+    ordinal: ordinal === 'end' ? Number.POSITIVE_INFINITY : Number(ordinal),
+    ...(cluster !== undefined && { cluster }),
+  };
+}
+
+/** A position names its cluster, because a restored or recovered cluster uses the same log indexes for other entries. */
+function positionOf(client: Backend, at: number, ordinal: number | 'end'): Positioned {
+  const cluster = (client.machineVersion?.() ?? 0) >= NAMED_POSITIONS_SINCE ? client.cluster?.() : null;
+  return { at, position: cluster == null ? `${at}:${ordinal}` : `${at}:${ordinal}@${cluster}` };
+}
+
+/**
+ * An event that is decoded once and shared. Watchers with the same type and codec share the event if they reach it at about the same
+ * time.
+ */
+interface SharedEvent {
+  readonly type: string;
+  readonly codec: object;
+  /**
+   * The event, or a promise of it while the collection's whole content is being read. The promise resolves with undefined if the event
+   * cannot be shared.
+   */
+  readonly event: WeakRef<object> | Promise<object | undefined>;
+}
+
+const sharedEvents = new WeakMap<object, SharedEvent>();
+
+function sharedOf(source: object, { type, codec }: Pick<SharedEvent, 'type' | 'codec'>): object | undefined {
+  const known = sharedEvents.get(source);
+  if (known?.type !== type || known.codec !== codec) return undefined;
+  return known.event instanceof WeakRef ? known.event.deref() : known.event;
+}
+
+function share(
+  source: object,
+  { type, codec }: Pick<SharedEvent, 'type' | 'codec'>,
+  event: SharedEvent['event'],
+): void {
+  sharedEvents.set(source, { type, codec, event });
+}
+
+/** Returns the event of a single change; undefined if its value is skipped. */
+function eventOf<State, Event extends object>(
+  change: FeedChange,
+  watched: Watched<State, Event>,
+  client: Backend,
+  onError: WatchOptions['onError'],
+): Event | undefined {
+  const known = sharedOf(change, watched);
+  if (known !== undefined) return known as Event;
+  const where = positionOf(client, change.index, change.ordinal);
+  const [event] = decoder(where, onError)(() => watched.event(change, where));
+  if (event !== undefined) share(change, watched, new WeakRef(event));
+  return event;
+}
+
+/**
+ * Returns the event with the collection's whole content. Returns undefined if this call waited for another watcher's event, and that
+ * event could not be shared. The caller must then call this function again.
+ */
+async function wholeOf<State, Event>(
+  { identity: source, at, pages }: FeedContent,
+  watched: Watched<State, Event>,
+  { client, where: name }: StoredKey,
+  onError: WatchOptions['onError'],
+): Promise<Cleared | Lagged<State> | undefined> {
+  const known = sharedOf(source, watched);
+  if (known !== undefined) return (await known) as Cleared | Lagged<State> | undefined;
+  const where = positionOf(client, at, 'end');
+  // Every watcher must receive the error for a skipped value, so content with a skipped value is not shared.
+  let isComplete = true;
+  const skip = (error: SmaltiError): void => {
+    isComplete = false;
+    onError?.(error);
+  };
+  const read = watched
+    .state(checkedPages(pages(), name), decoder(where, onError && skip))
+    .then((state): Cleared | Lagged<State> => {
+      return state === undefined ? { type: 'clear', ...where } : { type: 'lagged', ...where, state };
+    });
+  const settled = (event: object | undefined): object | undefined => {
+    if (event === undefined) sharedEvents.delete(source);
+    else share(source, watched, new WeakRef(event));
+    return event;
+  };
+  share(
+    source,
+    watched,
+    read.then(
+      (event) => settled(isComplete ? event : undefined),
+      () => settled(undefined),
+    ),
+  );
+  return await read;
+}
+
+/** Yields nothing if the key holds another type. */
+async function* checkedPages(pages: AsyncIterable<KvResult>, where: string): AsyncIterable<KvResult> {
+  for await (const page of pages) if (!isOfAnother(page)) yield checked(page, where);
+}
+
+function decoder({ position }: Positioned, onError: WatchOptions['onError']): Decode {
+  return (read) => {
+    try {
+      return [read()];
+    } catch (cause) {
+      if (!(cause instanceof SmaltiError) || cause.code !== 'ENCODING') throw cause;
+      const error = new SmaltiError('ENCODING', cause.message, {
+        cause: cause.cause,
+        details: { ...cause.details, position },
+      });
+      if (onError === undefined) throw error;
+      onError(error);
+      return [];
+    }
+  };
+}

@@ -1,0 +1,209 @@
+import { DEFAULT_CALL_TIMEOUT_MS, SmaltiError, type Timer } from '@smalti/core';
+import { MAX_LOCK_NAME_BYTES, TRANSACTION_LOCK_PREFIX, TRANSACTION_LOCK_TTL_MS } from '@smalti/keyspace/wire';
+import type { CallOptions, Condition } from '../backend/keyspace-client.ts';
+import { viewOf } from '../backend/local-view.ts';
+import type { Backend } from '../backend/state-view.ts';
+import { textIn } from '../calls/results.ts';
+import { continuous, Deadline } from '../waiting/deadline.ts';
+import { type Place, WaitQueues } from '../waiting/wait-queues.ts';
+import { Claim } from './claim.ts';
+import { Waiters } from './waiters.ts';
+
+/*
+ * Contention control for optimistic writes. Within a process, callers that conflict on a key queue up and retry one at a time. Between
+ * processes, a caller that keeps losing takes a fair lock named after the key, and the others queue for that lock before they write.
+ * Neither mechanism is needed for correctness, which rests on the conditions of each write.
+ */
+
+/** The first caller in a key's wait queue takes the lock after this many conflicts. */
+const MAX_CONFLICTS = 2;
+/** Another process may keep the lock for ever. So a caller waits for it at most this long, or half of the time that it has left. */
+const MAX_LOCK_WAIT_MS = 3_000;
+/** After a whole wait in vain, all callers of this process ignore the lock for this long. */
+const IGNORE_LOCK_MS = 10_000;
+/**
+ * For this long, the lock is handed from one caller in a wait queue to the next without being released. That saves two log entries per
+ * caller.
+ */
+const LOCK_SLICE_MS = 100;
+
+interface LineState {
+  /** When a caller in this wait queue last committed, on the local clock. */
+  committedAt: number;
+  lock: { readonly claim: Claim; readonly sliceEnd: number; readonly until: number } | null;
+}
+
+interface Contention {
+  readonly lines: WaitQueues<null, LineState>;
+  /** The locks that are ignored, with the end of that time on the local clock. */
+  readonly ignoredUntil: Map<string, number>;
+  readonly waiters: Waiters;
+}
+
+const contentions = new WeakMap<Backend, Contention>();
+
+function contentionOf(client: Backend): Contention {
+  const found = contentions.get(client) ?? {
+    lines: new WaitQueues<null, LineState>(() => ({ committedAt: 0, lock: null })),
+    ignoredUntil: new Map<string, number>(),
+    waiters: new Waiters(client),
+  };
+  contentions.set(client, found);
+  return found;
+}
+
+/** Decides when one optimistic write may make an attempt, and holds the write's deadline. */
+export class Turn {
+  readonly deadline: Deadline;
+  readonly #client: Backend;
+  readonly #contention: Contention;
+  readonly #maxTurnMs: number;
+  #startedAt: number;
+  #place: Place<null, LineState> | null = null;
+  /** The default timeout does not count time spent in a wait queue that is making progress. An explicit `timeoutMs` counts that time. */
+  readonly #excusesQueueing: boolean;
+  /** When the caller began to queue; null while it is not queuing. */
+  #queuedAt: number | null = null;
+  #eviction: Timer | null = null;
+  #conflicts = 0;
+  #ignoresLock = false;
+
+  /** @param maxTurnMs the next caller in the wait queue goes ahead after this time, so that one slow function cannot block the queue. */
+  constructor(
+    client: Backend,
+    options: CallOptions,
+    maxTurnMs: number,
+    message: (timeoutMs: number) => string,
+  ) {
+    const { timeoutMs = DEFAULT_CALL_TIMEOUT_MS } = options;
+    this.#client = client;
+    this.#contention = contentionOf(client);
+    this.#maxTurnMs = maxTurnMs;
+    this.#startedAt = continuous(client.clock).now();
+    this.#excusesQueueing = options.timeoutMs === undefined;
+    this.deadline = new Deadline(client.clock, { ...options, timeoutMs }, message, () => this.#countsFrom);
+  }
+
+  /** Waits until the earlier callers of this process are done with the key of the condition. */
+  async queueFor(condition: Condition): Promise<void> {
+    const place = this.#contention.lines.join(lockNameOf(condition), null);
+    this.#place = place;
+    this.#queuedAt = continuous(this.#client.clock).now();
+    await place.untilFirst(this.deadline);
+    this.#startedAt = this.#countsFrom;
+    this.#queuedAt = null;
+    this.#conflicts = 0;
+    this.#eviction = this.#client.clock.setTimer(this.#maxTurnMs, () => this.#leave());
+  }
+
+  /** Returns a condition whose key other callers have queued for, if this caller must let them go first. */
+  async contended(conditions: readonly Condition[]): Promise<Condition | undefined> {
+    if (this.#hasLock) return undefined;
+    const names = conditions.map(lockNameOf);
+    const locked = await Promise.all(names.map((name) => this.#isLocked(name)));
+    return conditions[
+      names.findIndex((name, at) => locked[at] || (this.#place === null && this.#contention.lines.has(name)))
+    ];
+  }
+
+  /** Waits behind the callers that have queued for the key. */
+  async yieldTo(condition: Condition): Promise<void> {
+    if (this.#place === null) await this.queueFor(condition);
+    if (!this.#hasLock && (await this.#isLocked(lockNameOf(condition)))) await this.#lock(condition);
+  }
+
+  /** Waits until it is time to try again, after the condition has failed. */
+  async afterConflict(condition: Condition): Promise<void> {
+    if (this.#place === null) await this.queueFor(condition);
+    else if (/* mark: conflict-count */ ++this.#conflicts >= MAX_CONFLICTS) await this.#lock(condition);
+  }
+
+  /** Must be called when the write has finished, whether or not it has committed. */
+  end(hasCommitted: boolean): void {
+    if (hasCommitted && this.#place !== null)
+      this.#place.line.shared.committedAt = continuous(this.#client.clock).now();
+    this.#leave();
+  }
+
+  get #countsFrom(): number {
+    if (this.#queuedAt === null || !this.#excusesQueueing) return this.#startedAt;
+    return this.#startedAt + Math.max(0, (this.#place?.line.shared.committedAt ?? 0) - this.#queuedAt);
+  }
+
+  get #hasLock(): boolean {
+    return this.#client.clock.now() < (this.#place?.line.shared.lock?.until ?? Number.NEGATIVE_INFINITY);
+  }
+
+  #ignores(name: string): boolean {
+    const { ignoredUntil } = this.#contention;
+    for (const [each, until] of ignoredUntil)
+      if (until <= this.#client.clock.now()) ignoredUntil.delete(each);
+    return this.#ignoresLock || ignoredUntil.has(name);
+  }
+
+  async #isLocked(name: string): Promise<boolean> {
+    if (this.#ignores(name)) return false;
+    const query = { op: 'lockturn', name, permits: 1, process: null, since: null } as const;
+    return textIn((await viewOf(this.#client).look(query)).result) !== 'mine';
+  }
+
+  async #lock(condition: Condition): Promise<void> {
+    const place = this.#place;
+    const name = lockNameOf(condition);
+    if (place === null || this.#ignores(name)) return;
+    if (this.#hasLock && place.line.shared.lock?.claim.terms.name === name) return;
+    // A wait queue holds at most one lock, so wait queues cannot deadlock.
+    unlock(place.line.shared);
+    const claim = new Claim(this.#client, {
+      name,
+      where: 'transaction',
+      ttlMs: TRANSACTION_LOCK_TTL_MS,
+      permits: 1,
+      note: '',
+    });
+    const { clock } = this.#client;
+    const timeoutMs = Math.min(MAX_LOCK_WAIT_MS, this.deadline.leftMs / 2);
+    const wait = new Deadline(clock, { ...this.deadline.call, timeoutMs }, () => 'the lock is taken');
+    const granted = await this.#contention.waiters.acquire(claim, wait).catch((error) => {
+      // The lock only makes retries fair. A client retries without it if its ticket only allows reading the key, or if memory is full.
+      if (error instanceof SmaltiError && ['DENIED', 'OUT_OF_MEMORY'].includes(error.code)) return null;
+      // Only the outcome of the lock request is unknown. The write itself was never sent.
+      if (error instanceof SmaltiError && error.outcome === 'unknown') this.deadline.check();
+      if (wait.leftMs > 0) throw error;
+      this.deadline.check();
+      this.#ignoresLock = true;
+      if (timeoutMs === MAX_LOCK_WAIT_MS)
+        this.#contention.ignoredUntil.set(name, clock.now() + IGNORE_LOCK_MS);
+      return null;
+    });
+    this.#conflicts = 0;
+    if (granted === null) return;
+    const { until } = granted;
+    if (place !== this.#place) void claim.release();
+    else place.line.shared.lock = { claim, sliceEnd: clock.now() + LOCK_SLICE_MS, until };
+  }
+
+  #leave(): void {
+    const place = this.#place;
+    if (place === null) return;
+    const { shared, size } = place.line;
+    const isSliceOver = place.isFirst() && this.#client.clock.now() >= (shared.lock?.sliceEnd ?? 0);
+    if (size === 1 || isSliceOver) unlock(shared);
+    this.#eviction?.cancel();
+    this.#place = null;
+    place.leave();
+  }
+}
+
+function unlock(line: LineState): void {
+  void line.lock?.claim.release();
+  line.lock = null;
+}
+
+/** Long keys are cut off, and may then share a lock. */
+function lockNameOf(condition: Condition): string {
+  return `${TRANSACTION_LOCK_PREFIX}${condition.key}\0${'member' in condition ? condition.member : ''}`.slice(
+    0,
+    MAX_LOCK_NAME_BYTES,
+  );
+}

@@ -1,0 +1,50 @@
+import { type OptionNames, SmaltiError } from '@smalti/core';
+import { MAX_LOCK_NAME_BYTES } from '@smalti/keyspace/wire';
+import { badOption, readOptions } from '../calls/option-checks.ts';
+import { type Name, toStored, toText } from '../calls/stored-text.ts';
+
+/** The options of a lock. */
+export interface LockOptions {
+  /**
+   * The lock is freed this many milliseconds after its holder last renewed it; at least 100. A running holder renews it three times per TTL.
+   * With a TTL below a few seconds, a holder can lose the lock while the group elects a new leader. Default 10,000.
+   */
+  readonly ttlMs?: number;
+  /** How many holders the lock can have at once. Use the same number in all processes. Default 1. */
+  readonly permits?: number;
+  /** A note about the holder, such as its host name. The note is shown by `holders()` and in timeout errors. */
+  readonly note?: string;
+}
+
+const LOCK_OPTIONS: OptionNames<LockOptions> = { ttlMs: true, permits: true, note: true };
+
+/** A lock's name and options, checked and encoded. */
+export interface Terms {
+  readonly name: string;
+  /** Names the lock in messages. */
+  readonly where: string;
+  readonly ttlMs: number;
+  readonly permits: number;
+  readonly note: string;
+}
+
+const DEFAULT_TTL_MS = 10_000;
+const MIN_TTL_MS = 100;
+const MAX_PERMITS = 2 ** 32 - 1;
+
+/** @throws SmaltiError `BAD_OPTION` */
+export function termsOf(name: Name, options: LockOptions): Terms {
+  const stored = toStored(name, 'the name of a lock');
+  const where = `lock ${toText(stored)}`;
+  const { ttlMs = DEFAULT_TTL_MS, permits = 1, note = '' } = readOptions(where, options, LOCK_OPTIONS);
+  const ttl = Math.ceil(ttlMs);
+  if (stored.length > MAX_LOCK_NAME_BYTES) {
+    const text = `${where}: name has ${stored.length} bytes, but at most ${MAX_LOCK_NAME_BYTES} are allowed`;
+    throw new SmaltiError('BAD_OPTION', text, { details: { option: 'name' } });
+  }
+  if (!(Number.isSafeInteger(ttl) && ttl >= MIN_TTL_MS))
+    throw badOption(where, 'ttlMs', ttlMs, `at least ${MIN_TTL_MS} ms`);
+  if (!(Number.isInteger(permits) && permits >= 1 && permits <= MAX_PERMITS))
+    throw badOption(where, 'permits', permits, `a whole number from 1 to ${MAX_PERMITS}`);
+  return { name: stored, where, ttlMs: ttl, permits, note: toStored(note, `the note of ${where}`) };
+}

@@ -1,0 +1,69 @@
+import type { Backend } from '../backend/state-view.ts';
+import { warnOnce } from '../calls/warnings.ts';
+import type { StoredKey } from '../keys/stored-key.ts';
+import type { RateLimit } from './rate-limiter.ts';
+
+/** The maximum number of limiter names that a process remembers. */
+const MAX_NAMES = 1_000;
+/** A sampled key that has not come back within this time is replaced with another. */
+const MAX_SAMPLE_AGE_MS = 60_000;
+
+/** A key's window, as one decision has seen it. The times are group times. */
+export interface SeenWindow {
+  readonly key: string;
+  readonly used: number;
+  readonly time: number;
+  readonly end: number;
+}
+
+/** The first rate that this process has given to a name, and the sample with which later decisions are compared. */
+interface Known {
+  readonly rate: RateLimit;
+  sample?: SeenWindow;
+}
+
+const knownOf = new WeakMap<Backend, Map<string, Known>>();
+
+/**
+ * Warns if two rates share the counters of one name. The group stores no rate, so a rate of another process shows only in the windows that it
+ * opens and fills.
+ */
+export class RateConflicts {
+  readonly #at: StoredKey;
+  readonly #rate: RateLimit;
+  readonly #known: Known;
+
+  constructor(at: StoredKey, rate: RateLimit) {
+    const names = knownOf.get(at.client) ?? new Map<string, Known>();
+    this.#at = at;
+    this.#rate = rate;
+    this.#known = names.get(at.key) ?? { rate };
+    if (names.size < MAX_NAMES) knownOf.set(at.client, names.set(at.key, this.#known));
+    const first = this.#known.rate;
+    if (first.limit !== rate.limit || first.windowMs !== rate.windowMs)
+      this.#warn(`a rate of ${first.limit} in ${first.windowMs} ms`);
+  }
+
+  /** Checks that this limiter's rate can explain the window of a decision. */
+  check(seen: SeenWindow): void {
+    const { limit, windowMs } = this.#rate;
+    const { sample = seen } = this.#known;
+    const isSampled = sample.key === seen.key;
+    // A window that has replaced the sampled one has opened after the sample was taken.
+    const isNewer = isSampled && seen.used > 0 && seen.time > sample.time && seen.end !== sample.end;
+    if (seen.end - seen.time > windowMs) this.#warn('a longer window in another process');
+    else if (isNewer && seen.end < sample.time + windowMs) this.#warn('a shorter window in another process');
+    else if (seen.used > limit) this.#warn('a higher limit in another process');
+    if (isSampled || seen.time - sample.time > MAX_SAMPLE_AGE_MS) this.#known.sample = seen;
+  }
+
+  #warn(other: string): void {
+    const { limit, windowMs } = this.#rate;
+    warnOnce(
+      this.#at,
+      'rates',
+      () =>
+        `the rate of ${limit} in ${windowMs} ms shares its counters with ${other}; unless you are changing the rate, give each rate its own name`,
+    );
+  }
+}

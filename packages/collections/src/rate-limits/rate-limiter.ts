@@ -1,0 +1,183 @@
+import type { OptionNames } from '@smalti/core';
+import type { KvResult } from '@smalti/keyspace/wire';
+import { CALL_OPTIONS, type CallOptions, callOf, type ReadOptions } from '../backend/keyspace-client.ts';
+import type { Backend } from '../backend/state-view.ts';
+import { badOption, readOptions, toNumber, wholeNumber } from '../calls/option-checks.ts';
+import { integerOf } from '../calls/results.ts';
+import type { Name } from '../calls/stored-text.ts';
+import { warnOfAccidentalKey, warnOnce } from '../calls/warnings.ts';
+import { StoredKey } from '../keys/stored-key.ts';
+import { RateConflicts } from './rate-conflicts.ts';
+
+/** A rate: at most `limit` units in `windowMs` milliseconds. */
+export interface RateLimit {
+  readonly limit: number;
+  readonly windowMs: number;
+}
+
+/** The options of `consume`. */
+export interface ConsumeOptions extends CallOptions {
+  /** The number of units. A fraction is rounded up, and 0 changes nothing. Default 1. */
+  readonly cost?: number;
+}
+
+/** The options of `refund`. */
+export interface RefundOptions extends ConsumeOptions {
+  /** The `window` that `consume` has returned. If that window has ended, the refund changes nothing. Default: the window that is open. */
+  readonly window?: number;
+}
+
+/** The state of one key of a rate limiter. */
+export interface RateLimitState {
+  /** The units that the key has used in its current window. */
+  readonly used: number;
+  /** The units that the key has left in its current window. */
+  readonly remaining: number;
+  /** The milliseconds until the window ends; 0 if none is open. */
+  readonly resetAfterMs: number;
+}
+
+/** The result of `consume`. */
+export interface RateLimitDecision extends RateLimitState {
+  readonly allowed: boolean;
+  /** The milliseconds until the same request can be allowed; 0 if it was allowed. A cost above the limit is never allowed, and gets `windowMs`. */
+  readonly retryAfterMs: number;
+  /** Identifies the key's window, for `refund`. */
+  readonly window: number;
+}
+
+const RATE_LIMIT_OPTIONS: OptionNames<RateLimit> = { limit: true, windowMs: true };
+const CONSUME_OPTIONS: OptionNames<ConsumeOptions> = { ...CALL_OPTIONS, cost: true };
+const REFUND_OPTIONS: OptionNames<RefundOptions> = { ...CONSUME_OPTIONS, window: true };
+const MAX_UNITS = 2 ** 32 - 1;
+/** The longest key that the group stores. */
+const MAX_KEY_BYTES = 1_024;
+
+/** A key's window, and what a request has done to it. */
+interface Answer {
+  readonly isApplied: boolean;
+  readonly state: RateLimitState;
+  readonly window: number;
+}
+
+/** Checks a rate. @throws SmaltiError `BAD_OPTION` */
+export function rateLimitOf(where: string, given: RateLimit): RateLimit {
+  const read = readOptions(where, given, RATE_LIMIT_OPTIONS);
+  const limit = wholeNumber(where, 'limit', toNumber(where, 'limit', read.limit), 1);
+  if (limit > MAX_UNITS) throw badOption(where, 'limit', limit, `at most ${MAX_UNITS}`);
+  const windowMs = Math.ceil(toNumber(where, 'windowMs', read.windowMs));
+  return { limit, windowMs: wholeNumber(where, 'windowMs', windowMs, 1) };
+}
+
+/**
+ * A rate limiter that all processes share. Each key has a fixed window, which opens with its first request. So up to twice the limit can
+ * pass in a short time around the end of a window.
+ */
+export class RateLimiter {
+  readonly #at: StoredKey;
+  readonly #rate: RateLimit;
+  readonly #conflicts: RateConflicts;
+
+  /** Instances are created by `Collections.rateLimiter`. */
+  constructor(client: Backend, name: Name, rate: RateLimit) {
+    this.#at = new StoredKey(client, 'rate limiter', name);
+    this.#rate = rateLimitOf(this.#at.where, rate);
+    this.#conflicts = new RateConflicts(this.#at, this.#rate);
+  }
+
+  /**
+   * Decides on one request, in one log entry. A denied request uses no units. A number counts as its text, and calls without a key
+   * share one counter.
+   *
+   * @throws SmaltiError if the group cannot decide, for example without a quorum or when its memory reserve is used up.
+   */
+  async consume(key?: Name | number, options: ConsumeOptions = {}): Promise<RateLimitDecision> {
+    const at = this.#at;
+    const read = at.options(options, CONSUME_OPTIONS);
+    const [member, cost] = [this.#member(key), this.#costOf(read)];
+    // biome-ignore lint/complexity/noArguments: a key that is undefined by accident differs from no key
+    if (key == null && arguments.length > 0)
+      warnOnce(
+        at,
+        'key',
+        () => `a key is ${key}, and all such requests share one counter; pass '' if that is intended`,
+      );
+    warnOfAccidentalKey(at, 'key', member, 'unrelated requests may share one counter');
+    if (cost === 0 || cost > this.#rate.limit) {
+      const { state, window } = await this.#query(member, callOf(read));
+      return { allowed: cost === 0, ...state, retryAfterMs: cost === 0 ? 0 : this.#rate.windowMs, window };
+    }
+    const { isApplied, state, window } = await this.#change('consume', member, cost, read);
+    this.#conflicts.check({ key: member, used: state.used, time: window - state.resetAfterMs, end: window });
+    return { allowed: isApplied, ...state, retryAfterMs: isApplied ? 0 : state.resetAfterMs, window };
+  }
+
+  /** Gives units back to the key's window. Pass the `window` of the decision, so that a late refund is not taken off the next window. */
+  async refund(key: Name | number = '', options: RefundOptions = {}): Promise<RateLimitState> {
+    const read = this.#at.options(options, REFUND_OPTIONS);
+    const [member, cost] = [this.#member(key), Math.min(this.#costOf(read), MAX_UNITS)];
+    return (
+      await (cost === 0 ? this.#query(member, callOf(read)) : this.#change('refund', member, cost, read))
+    ).state;
+  }
+
+  /** Ends the key's window, so that the key's whole limit is available again. */
+  async reset(key: Name | number = '', options: CallOptions = {}): Promise<void> {
+    await this.#change('refund', this.#member(key), MAX_UNITS, this.#at.callOf(options, CALL_OPTIONS));
+  }
+
+  /** Returns the state of a key without using a unit. */
+  async get(key: Name | number = '', options: ReadOptions = {}): Promise<RateLimitState> {
+    return (await this.#query(this.#member(key), options)).state;
+  }
+
+  /** Keys come from requests, and a server may let a request pass if the limiter throws. So no text, number or missing key is refused. */
+  #member(key: Name | number | undefined): string {
+    const isNumber = typeof key === 'number' || typeof key === 'bigint';
+    const member = this.#at.member(isNumber ? String(key) : (key ?? ''));
+    return member.length <= MAX_KEY_BYTES ? member : shortened(member);
+  }
+
+  /** Returns a whole number or Infinity. @throws SmaltiError `BAD_OPTION` */
+  #costOf({ cost = 1 }: ConsumeOptions): number {
+    if (cost >= 0) return Math.ceil(cost);
+    throw badOption(this.#at.where, 'cost', cost, 'a number of at least 0');
+  }
+
+  async #change(how: 'consume' | 'refund', key: string, cost: number, read: RefundOptions): Promise<Answer> {
+    const at = this.#at;
+    const window = read.window === undefined ? null : at.whole('window', read.window, 0);
+    const command = { op: 'limit', name: at.key, key, how, cost, window, ...this.#rate } as const;
+    return this.#read((await at.execute(command, callOf(read))).result, null);
+  }
+
+  /** A query answers as of the last log entry, which is old in an idle group. So this process counts the time that has passed since. */
+  async #query(key: string, options: ReadOptions): Promise<Answer> {
+    const { result } = await this.#at.query({ op: 'limitstate', name: this.#at.key, key }, options);
+    return this.#read(result, this.#at.client.time());
+  }
+
+  /** @param now the group time at which to describe the window; null for the time of the result. */
+  #read(result: KvResult, now: number | null): Answer {
+    const [applied, stored = 0, leftMs = 0, window = 0] =
+      result.kind === 'results' ? result.results.map(integerOf) : [];
+    const resetAfterMs = now === null ? leftMs : Math.max(0, Math.min(leftMs, Math.ceil(window - now)));
+    const used = resetAfterMs === 0 ? 0 : stored;
+    const remaining = Math.max(0, this.#rate.limit - used);
+    return { isApplied: applied === 1, state: { used, remaining, resetAfterMs }, window };
+  }
+}
+
+/**
+ * Replaces the end of a long key with a 64-bit hash of the whole key. The hash need not resist attacks: a collision takes the first kilobyte of
+ * the other key, and only makes the two share a counter.
+ */
+function shortened(key: string): string {
+  let [high, low] = [0x811c9dc5, key.length];
+  for (let i = 0; i < key.length; i++) {
+    high = Math.imul(high ^ key.charCodeAt(i), 0x01000193);
+    low = Math.imul(low ^ (low >>> 15) ^ high, 0x5bd1e995);
+  }
+  const hash = `#${(high >>> 0).toString(16)}-${(low >>> 0).toString(16)}`;
+  return key.slice(0, MAX_KEY_BYTES - hash.length) + hash;
+}

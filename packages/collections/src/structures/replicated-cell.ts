@@ -1,0 +1,216 @@
+import type { OptionNames } from '@smalti/core';
+import type { KvResult } from '@smalti/keyspace/wire';
+import { textOf } from '@smalti/keyspace/wire';
+import {
+  CALL_OPTIONS,
+  type CallOptions,
+  type Changed,
+  type Condition,
+  callOf,
+  type Exchanged,
+  type ReadOptions,
+  type Seen,
+  type ValueOptions,
+} from '../backend/keyspace-client.ts';
+import type { Backend, FeedChange, Mirror, MirrorOptions } from '../backend/state-view.ts';
+import { textIn } from '../calls/results.ts';
+import type { Name } from '../calls/stored-text.ts';
+import { StoredKey } from '../keys/stored-key.ts';
+import { Values } from '../keys/values.ts';
+import {
+  type Cleared,
+  type Decode,
+  type Lagged,
+  type Positioned,
+  type WatchOptions,
+  watch,
+} from '../keys/watch.ts';
+import type { EventStream } from '../waiting/iterators.ts';
+import {
+  type IncrementOptions,
+  type ReplaceOptions,
+  SingleValue,
+  type Updated,
+  type Updater,
+} from './single-value.ts';
+
+/** The options of `set` on a cell. */
+export interface CellOptions extends CallOptions {
+  /** The value expires after this many milliseconds of group time. Default: no TTL. */
+  readonly ttlMs?: number;
+}
+
+const CELL_OPTIONS: OptionNames<CellOptions> = { ...CALL_OPTIONS, ttlMs: true };
+
+interface CellWritten<V> extends Positioned {
+  readonly type: 'set';
+  readonly value: V;
+}
+
+/** A change of a cell, as `watch` yields it. */
+export type CellChange<V> = CellWritten<V> | Cleared | Lagged<V>;
+
+/** A single replicated value. Redis clients see it as the string of that name. */
+export class ReplicatedCell<V> {
+  readonly #at: StoredKey;
+  readonly #values: Values<V>;
+
+  constructor(client: Backend, name: Name, options?: ValueOptions<V>) {
+    this.#at = new StoredKey(client, 'cell', name);
+    this.#values = new Values(this.#at, options);
+  }
+
+  /** Writes the value. Resolves when a majority has the write on disk and this process has applied it. */
+  async set(value: V, options: CellOptions = {}): Promise<Changed> {
+    const read = this.#at.options(options, CELL_OPTIONS);
+    const call = callOf(read);
+    const expiry = this.#at.ttlOf(read) ?? 'never';
+    const encoded = this.#values.toStored(value);
+    const stored = typeof encoded === 'string' ? encoded : await encoded;
+    const command = {
+      op: 'set',
+      key: this.#at.key,
+      value: stored,
+      when: 'always',
+      expiry,
+      get: false,
+    } as const;
+    return { at: (await this.#at.execute(command, call)).at.index, changed: true };
+  }
+
+  /** Empties the cell. */
+  clear(options: CallOptions = {}): Promise<Changed> {
+    return this.#at.clear(options);
+  }
+
+  /** Writes `next` if the stored value equals `expected`; in both arguments, `undefined` means no value. The cell keeps its TTL. */
+  compareExchange(
+    expected: V | undefined,
+    next: V | undefined,
+    options: ReplaceOptions = {},
+  ): Promise<Exchanged<V>> {
+    return this.#value.compareExchange(expected, next, options);
+  }
+
+  /**
+   * Replaces the value with the result of `updater`, atomically; `undefined` clears the cell. Calls run one at a time in this process, and
+   * are retried if another process changes the value, so `updater` must have no side effects. The cell keeps its TTL.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * await smalti.cell<string[]>('hosts').update((hosts = []) => [...hosts, 'n4']);
+   * ```
+   */
+  update<Next extends V | undefined = V>(
+    updater: Updater<V, Next>,
+    options: ReplaceOptions = {},
+  ): Promise<Updated<Next>> {
+    return this.#value.update(updater, options);
+  }
+
+  /**
+   * Adds `by` to the number in the cell atomically, in one log entry. An empty cell counts as 0. The schema does not check the sum.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * const { value: id } = await smalti.cell<number>('next-id').increment();
+   * ```
+   *
+   * @throws SmaltiError `REJECTED` if the cell holds no number.
+   */
+  increment(by = 1, options: IncrementOptions = {}): Promise<Updated<number>> {
+    return this.#value.increment(by, options);
+  }
+
+  /** Sets the TTL without rewriting the value. Null removes the TTL, and 0 clears the cell. `changed` is false if the cell is empty. */
+  async expire(ttlMs: number | null, options: CallOptions = {}): Promise<Changed> {
+    const { key } = this.#at;
+    const ms = this.#at.newTtl(ttlMs);
+    return await this.#at.change(
+      ms === null ? { op: 'persist', key } : { op: 'expire', key, in: ms, when: 'always' },
+      options,
+    );
+  }
+
+  /** Returns the current value, and a condition that stops a transaction if the value has changed. */
+  async see(options: ReadOptions = {}): Promise<Seen<V>> {
+    const { result, at, conditions } = await this.#at.look({ op: 'get', key: this.#at.key }, options);
+    return { at, value: this.#read(textIn(result)), unchanged: conditions[0] as Condition };
+  }
+
+  /** Returns a condition that stops a transaction if the value changes from now on. */
+  unchanged(options: ReadOptions = {}): Promise<Condition> {
+    return this.#at.unchanged(options);
+  }
+
+  /**
+   * Yields every change in order, as this process applies it, until the signal aborts or the loop is left. Watchers share the decoded
+   * values, so copy a value before you modify it.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * for await (const change of smalti.cell('config').watch()) console.log(change);
+   * ```
+   */
+  watch(options: WatchOptions = {}): EventStream<CellChange<V>> {
+    const { codec } = this.#values;
+    const event = ({ item }: FeedChange, place: Positioned): CellWritten<V> => {
+      return { type: 'set', ...place, value: this.#values.fromStored(item === null ? '' : textOf(item)) };
+    };
+    return watch(
+      this.#at,
+      {
+        type: 'string',
+        codec,
+        event,
+        content: { op: 'get', key: this.#at.key },
+        state: (pages, decode) => this.#whole(pages, decode),
+      },
+      options,
+    );
+  }
+
+  /** Returns the value, or undefined if the cell is empty. */
+  async get(options: ReadOptions = {}): Promise<V | undefined> {
+    return this.#read(textIn((await this.#at.query({ op: 'get', key: this.#at.key }, options)).result));
+  }
+
+  /** Keeps a live local copy of this cell that can be listed and listened to. A client needs it for `peek`. Resolves when the copy is complete. */
+  mirror(options: MirrorOptions = {}): Promise<Mirror<V | undefined>> {
+    return this.#at.mirror('string', { op: 'get', key: this.#at.key }, this.#values, options);
+  }
+
+  /** Reads the local copy synchronously. The result may be stale. A client must call {@link mirror} first. */
+  peek(): V | undefined {
+    return this.#read(textIn(this.#at.peek({ op: 'get', key: this.#at.key })));
+  }
+
+  get #value(): SingleValue<V> {
+    const { key } = this.#at;
+    return new SingleValue(this.#at, this.#values, {
+      condition: { key, held: null },
+      see: (options) => this.see(options),
+      write: (value, when, expiry) => ({ op: 'set', key, value, when, expiry, get: false }),
+      remove: { op: 'del', keys: [key] },
+      add: (delta) => ({ op: 'incrbyfloat', key, delta }),
+    });
+  }
+
+  async #whole(pages: AsyncIterable<KvResult>, decode: Decode): Promise<V | undefined> {
+    for await (const page of pages) return decode(() => this.#read(textIn(page)))[0];
+    return undefined;
+  }
+
+  #read(stored: string | null): V | undefined {
+    return stored === null ? undefined : this.#values.fromStored(stored);
+  }
+}

@@ -1,0 +1,355 @@
+import { type OptionNames, SmaltiError } from '@smalti/core';
+import { type KvQuery, type KvResult, textOf } from '@smalti/keyspace/wire';
+import {
+  CALL_OPTIONS,
+  type CallOptions,
+  type Changed,
+  type Condition,
+  callOf,
+  type Exchanged,
+  type ReadOptions,
+  type Seen,
+  type ValueOptions,
+} from '../backend/keyspace-client.ts';
+import type { Backend, FeedChange, Mirror, MirrorOptions } from '../backend/state-view.ts';
+import { badOption, checkIterable, isIterable } from '../calls/option-checks.ts';
+import { integerOf, valuesOf } from '../calls/results.ts';
+import { kindOf, type Name, toText } from '../calls/stored-text.ts';
+import { StoredKey } from '../keys/stored-key.ts';
+import { Values } from '../keys/values.ts';
+import {
+  type Cleared,
+  type Decode,
+  type Lagged,
+  type Positioned,
+  type WatchOptions,
+  watch,
+} from '../keys/watch.ts';
+import type { EventStream } from '../waiting/iterators.ts';
+import {
+  type IncrementOptions,
+  type ReplaceOptions,
+  SingleValue,
+  type Updated,
+  type Updater,
+} from './single-value.ts';
+
+/** The options of `set` and `extend` on a map. */
+export interface EntryOptions extends CallOptions {
+  /** The entry expires after this many milliseconds of group time. Default: no TTL. */
+  readonly ttlMs?: number;
+  /** Writes only new entries, or only existing ones. Default: both. */
+  readonly if?: 'absent' | 'present';
+}
+
+const PAIRS = '[key, value], such as Object.entries() returns';
+const ENTRY_OPTIONS: OptionNames<EntryOptions> = { ...CALL_OPTIONS, ttlMs: true, if: true };
+
+type MapEntryChange<V> = Positioned &
+  (
+    | { readonly type: 'set'; readonly key: string; readonly value: V }
+    | { readonly type: 'delete'; readonly key: string }
+  );
+
+/** A change of a map, as `watch` yields it. */
+export type MapChange<V> = MapEntryChange<V> | Cleared | Lagged<ReadonlyMap<string, V>>;
+
+/** A replicated map. Redis clients see it as the hash of that name. */
+export class ReplicatedMap<V> {
+  readonly #at: StoredKey;
+  readonly #values: Values<V>;
+
+  constructor(client: Backend, name: Name, options?: ValueOptions<V>) {
+    this.#at = new StoredKey(client, 'map', name);
+    this.#values = new Values(this.#at, options);
+  }
+
+  /**
+   * Writes the value. Resolves when a majority has the write on disk and this process has applied it.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * await smalti.map<string>('sessions').set('s1', 'ada', { ttlMs: 60_000, if: 'absent' });
+   * ```
+   */
+  set(key: Name, value: V, options: EntryOptions = {}): Promise<Changed> {
+    return this.extend([[key, value]], options);
+  }
+
+  /** Writes all entries atomically. */
+  async extend(entries: Iterable<readonly [Name, V]>, options: EntryOptions = {}): Promise<Changed> {
+    const read = this.#at.options(options, ENTRY_OPTIONS);
+    const call = callOf(read);
+    const when = this.#when(read.if);
+    const expiry = this.#at.ttlOf(read) ?? 'never';
+    const items: [string, string][] = [];
+    for (const entry of checkIterable(this.#at.where, 'the list of entries', entries, PAIRS)) {
+      const [key, value] = this.#pairOf(entry);
+      const field = this.#at.member(key);
+      const encoded = this.#values.toStored(value);
+      items.push([field, typeof encoded === 'string' ? encoded : await encoded]);
+    }
+    if (items.length === 0) return await this.#at.nothing(call);
+    const command = { op: 'hset', key: this.#at.key, when, expiry, items } as const;
+    const { at, changed } = await this.#at.change(command, call);
+    return { at, changed: when === 'always' || changed };
+  }
+
+  /** Deletes one entry, or several atomically. */
+  async delete(keys: Name | readonly Name[], options: CallOptions = {}): Promise<Changed> {
+    const fields = this.#at.members(keys);
+    if (fields.length === 0) return await this.#at.nothing(options);
+    return await this.#at.change({ op: 'hdel', key: this.#at.key, fields }, options);
+  }
+
+  /** Deletes all entries. */
+  clear(options: CallOptions = {}): Promise<Changed> {
+    return this.#at.clear(options);
+  }
+
+  /**
+   * Writes `next` if the stored value equals `expected`; in both arguments, `undefined` means no entry. The entry keeps its TTL.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * const { exchanged } = await smalti.map<string>('orders').compareExchange('o1', 'open', 'paid');
+   * ```
+   *
+   * @returns the value that the entry has now, which another caller may have written.
+   */
+  async compareExchange(
+    key: Name,
+    expected: V | undefined,
+    next: V | undefined,
+    options: ReplaceOptions = {},
+  ): Promise<Exchanged<V>> {
+    return await this.#entry(key).compareExchange(expected, next, options);
+  }
+
+  /**
+   * Replaces a value with the result of `updater`, atomically; `undefined` deletes the entry. Calls for one key run one at a time in this
+   * process, and are retried if another process changes the value, so `updater` must have no side effects. The entry keeps its TTL.
+   *
+   * @example
+   * ```ts
+   * import type { ReplicatedMap } from '@smalti/collections';
+   *
+   * async function tag(tags: ReplicatedMap<string[]>): Promise<void> {
+   *   await tags.update('ada', (old = []) => [...old, 'admin']);
+   * }
+   * ```
+   */
+  async update<Next extends V | undefined = V>(
+    key: Name,
+    updater: Updater<V, Next>,
+    options: ReplaceOptions = {},
+  ): Promise<Updated<Next>> {
+    return await this.#entry(key).update(updater, options);
+  }
+
+  /**
+   * Adds `by` to a number atomically, in one log entry. A missing entry counts as 0. The schema does not check the sum.
+   *
+   * @example
+   * ```ts
+   * import type { ReplicatedMap } from '@smalti/collections';
+   *
+   * async function isAllowed(hits: ReplicatedMap<number>, user: string): Promise<boolean> {
+   *   const { value } = await hits.increment(user, 1, { ttlMs: 60_000 });
+   *   return value <= 100;
+   * }
+   * ```
+   *
+   * @throws SmaltiError `REJECTED` if the entry holds no number.
+   */
+  async increment(key: Name, by = 1, options: IncrementOptions = {}): Promise<Updated<number>> {
+    return await this.#entry(key).increment(by, options);
+  }
+
+  /** Sets an entry's TTL without rewriting its value. Null removes the TTL, and 0 deletes the entry. `changed` is false if there is no entry. */
+  async expire(key: Name, ttlMs: number | null, options: CallOptions = {}): Promise<Changed> {
+    return await this.#at.change(
+      { op: 'hexpire', key: this.#at.key, field: this.#at.member(key), in: this.#at.newTtl(ttlMs) },
+      options,
+    );
+  }
+
+  /** Returns the current value, and a condition that stops a transaction if the value has changed. */
+  async see(key: Name, options: ReadOptions = {}): Promise<Seen<V>> {
+    const { key: map } = this.#at;
+    const member = this.#at.member(key);
+    const { result, at } = await this.#at.query({ op: 'hget', key: map, fields: [member] }, options);
+    // The condition holds the stored bytes, because encoding the value again could give different bytes.
+    const held = valuesOf(result)[0] ?? null;
+    return { at: at.index, value: this.#read(held, member), unchanged: { key: map, member, held } };
+  }
+
+  /**
+   * Returns a condition that stops a transaction if the map changes from now on. The condition therefore covers all later reads of the
+   * map.
+   */
+  unchanged(options: ReadOptions = {}): Promise<Condition> {
+    return this.#at.unchanged(options);
+  }
+
+  /**
+   * Returns the value at `key`, or undefined if there is no entry.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * const name = (await smalti.map<string>('sessions').get('s1')) ?? 'guest';
+   * ```
+   */
+  async get(key: Name, options: ReadOptions = {}): Promise<V | undefined> {
+    const query = { op: 'hget', key: this.#at.key, fields: [this.#at.member(key)] } as const;
+    return this.#read(valuesOf((await this.#at.query(query, options)).result)[0] ?? null, query.fields[0]);
+  }
+
+  /** Keeps a live local copy of this map that can be listed and listened to. A client needs it for `peek`. Resolves when the copy is complete. */
+  mirror(options: MirrorOptions = {}): Promise<Mirror<ReadonlyMap<string, V>>> {
+    return this.#at.mirror('hash', this.#all, this.#values, options);
+  }
+
+  /** Reads the local copy synchronously. The result may be stale. A client must call {@link mirror} first. */
+  peek(key: Name): V | undefined {
+    const query = { op: 'hget', key: this.#at.key, fields: [this.#at.member(key)] } as const;
+    return this.#read(valuesOf(this.#at.peek(query))[0] ?? null, query.fields[0]);
+  }
+
+  /** Returns true if the map has an entry at `key`. */
+  async has(key: Name, options: ReadOptions = {}): Promise<boolean> {
+    const query = { op: 'hget', key: this.#at.key, fields: [this.#at.member(key)] } as const;
+    return (valuesOf((await this.#at.query(query, options)).result)[0] ?? null) !== null;
+  }
+
+  /** Returns the number of entries. */
+  async size(options: ReadOptions = {}): Promise<number> {
+    return integerOf((await this.#at.query({ op: 'size', key: this.#at.key, type: 'hash' }, options)).result);
+  }
+
+  /**
+   * Yields all entries from one snapshot, in the byte order of their keys. A large map is read as the loop advances.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * for await (const [key, value] of smalti.map('users').entries()) console.log(key, value);
+   * ```
+   */
+  entries(options: ReadOptions = {}): AsyncIterableIterator<[string, V]> {
+    return this.#at.iterate(options, (read) => this.#iterate(read));
+  }
+
+  async *#iterate(options: ReadOptions): AsyncGenerator<Iterable<[string, V]>> {
+    for await (const page of wholePairs(this.#at.pages(this.#all, options)))
+      yield this.#pairs(page, (read) => [read()]);
+  }
+
+  [Symbol.asyncIterator](): AsyncIterableIterator<[string, V]> {
+    return this.entries();
+  }
+
+  /**
+   * Yields every change in order, as this process applies it, until the signal aborts or the loop is left. Watchers share the decoded
+   * values, so copy a value before you modify it.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * for await (const change of smalti.map('users').watch()) console.log(change);
+   * ```
+   */
+  watch(options: WatchOptions = {}): EventStream<MapChange<V>> {
+    const { codec } = this.#values;
+    return watch(
+      this.#at,
+      {
+        type: 'hash',
+        codec,
+        event: (change, place) => this.#event(change, place),
+        content: this.#all,
+        state: (pages, decode) => this.#whole(pages, decode),
+      },
+      options,
+    );
+  }
+
+  /** @throws SmaltiError `BAD_OPTION`, also for a string, whose first two characters would pass for a key and a value. */
+  #pairOf(entry: readonly [Name, V]): readonly [Name, V] {
+    const pair = Array.isArray(entry) ? entry : isIterable(entry) ? Array.from(entry) : [];
+    if (pair.length >= 2) return pair as [Name, V];
+    throw badOption(this.#at.where, 'an entry', entry, 'a pair [key, value]');
+  }
+
+  #entry(name: Name): SingleValue<V> {
+    const { key } = this.#at;
+    const field = this.#at.member(name);
+    return new SingleValue(this.#at, this.#values, {
+      condition: { key, member: field, held: null },
+      see: (options) => this.see(name, options),
+      write: (value, when, expiry) => ({ op: 'hset', key, when, expiry, items: [[field, value]] }),
+      remove: { op: 'hdel', key, fields: [field] },
+      add: (delta) => ({ op: 'hincrbyfloat', key, field, delta }),
+    });
+  }
+
+  #event({ member, item }: FeedChange, place: Positioned): MapEntryChange<V> {
+    const key = toText(member ?? '');
+    if (item === null) return { type: 'delete', ...place, key };
+    return { type: 'set', ...place, key, value: this.#values.fromStored(textOf(item), key) };
+  }
+
+  async #whole(pages: AsyncIterable<KvResult>, decode: Decode): Promise<ReadonlyMap<string, V> | undefined> {
+    const state = new Map<string, V>();
+    for await (const page of wholePairs(pages)) {
+      for (const [key, value] of this.#pairs(page, decode)) state.set(key, value);
+    }
+    return state.size === 0 ? undefined : state;
+  }
+
+  get #all(): KvQuery {
+    return { op: 'hall', key: this.#at.key, what: 'both' };
+  }
+
+  *#pairs(flat: readonly (string | null)[], decode: Decode): IterableIterator<[string, V]> {
+    for (let i = 0; i + 1 < flat.length; i += 2) {
+      const key = toText(flat[i] ?? '');
+      yield* decode((): [string, V] => [key, this.#values.fromStored(flat[i + 1] ?? '', key)]);
+    }
+  }
+
+  #when(only: EntryOptions['if']): 'nx' | 'xx' | 'always' {
+    if (only === undefined) return 'always';
+    if (only === 'absent') return 'nx';
+    if (only === 'present') return 'xx';
+    const text = `${this.#at.where}: the option "if" is ${kindOf(only)}, but must be "absent" or "present"; for other conditions, use a transaction`;
+    throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied', details: { option: 'if' } });
+  }
+
+  #read(stored: string | null, member: string): V | undefined {
+    return stored === null ? undefined : this.#values.fromStored(stored, () => toText(member));
+  }
+}
+
+/** Regroups pages of alternating keys and values, because a page can end between a key and its value. */
+async function* wholePairs(pages: AsyncIterable<KvResult>): AsyncIterable<readonly (string | null)[]> {
+  let unpaired: readonly (string | null)[] = [];
+  for await (const page of pages) {
+    const flat = unpaired.concat(valuesOf(page));
+    unpaired = flat.length % 2 === 0 ? [] : flat.slice(-1);
+    yield flat;
+  }
+}

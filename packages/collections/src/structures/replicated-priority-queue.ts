@@ -1,0 +1,350 @@
+import { type OptionNames, SmaltiError } from '@smalti/core';
+import {
+  type KvPlainCommand,
+  type KvQuery,
+  type KvResult,
+  type KvScored,
+  type KvStep,
+  kept,
+  scored,
+} from '@smalti/keyspace/wire';
+import {
+  CALL_OPTIONS,
+  type CallOptions,
+  type Changed,
+  type Condition,
+  type Exchanged,
+  READ_OPTIONS,
+  type ReadOptions,
+  type Seen,
+  VALUE_OPTIONS,
+  type ValueOptions,
+} from '../backend/keyspace-client.ts';
+import type { Backend, FeedChange } from '../backend/state-view.ts';
+import { badOption, checkIterable } from '../calls/option-checks.ts';
+import { integerOf, scoredOf } from '../calls/results.ts';
+import { kindOf, type Name, toText } from '../calls/stored-text.ts';
+import { StoredKey } from '../keys/stored-key.ts';
+import { Values } from '../keys/values.ts';
+import {
+  type Cleared,
+  type Decode,
+  type Lagged,
+  type Positioned,
+  type WatchOptions,
+  watch,
+} from '../keys/watch.ts';
+import { type EventStream, readIterator } from '../waiting/iterators.ts';
+import type { Taken } from './replicated-vec.ts';
+
+/** An entry of a priority queue. */
+export interface QueueEntry<V> {
+  readonly key: string;
+  readonly priority: number;
+  readonly value: V;
+}
+
+/** The options of a priority queue. */
+export interface QueueOptions<V> extends ValueOptions<V> {
+  /**
+   * The maximum number of entries. A write that exceeds the capacity removes the entries with the lowest priorities, which may include
+   * the entries just written. Default: no limit.
+   */
+  readonly capacity?: number;
+}
+
+export const QUEUE_OPTIONS: OptionNames<QueueOptions<unknown>> = { ...VALUE_OPTIONS, capacity: true };
+
+/** The options of `compareExchange` on a priority queue. */
+interface ExchangeOptions extends CallOptions {
+  /** Default: the current priority. */
+  readonly priority?: number;
+}
+
+const EXCHANGE_OPTIONS: OptionNames<ExchangeOptions> = { ...CALL_OPTIONS, priority: true };
+
+/** The options of `entries`. */
+interface EntriesOptions extends ReadOptions {
+  /** Default `up`: the lowest priority first. */
+  readonly order?: 'up' | 'down';
+}
+
+const ENTRIES_OPTIONS: OptionNames<EntriesOptions> = { ...READ_OPTIONS, order: true };
+
+type QueueEntryChange<V> = Positioned &
+  (
+    | { readonly type: 'set'; readonly entry: QueueEntry<V> }
+    | { readonly type: 'delete'; readonly key: string }
+  );
+
+/** A change of a priority queue, as `watch` yields it. */
+export type QueueChange<V> = QueueEntryChange<V> | Cleared | Lagged<readonly QueueEntry<V>[]>;
+
+type AddItem = readonly [score: number, member: string, value: string | null];
+
+const ENTRY_SHAPE = '{ key, priority, value }';
+const ALWAYS = { nx: false, xx: false, gt: false, lt: false };
+const THERE = { ...ALWAYS, xx: true };
+
+/**
+ * A replicated priority queue, with one value and one priority for each key. Redis clients see it as the sorted set of that name.
+ */
+export class ReplicatedPriorityQueue<V> {
+  readonly #at: StoredKey;
+  readonly #values: Values<V>;
+  readonly #capacity: number | null;
+
+  constructor(client: Backend, name: Name, options: QueueOptions<V> = {}) {
+    const { capacity = null } = options;
+    this.#at = new StoredKey(client, 'priority queue', name);
+    this.#values = new Values(this.#at, options);
+    if (capacity !== null && !(Number.isSafeInteger(capacity) && capacity > 0))
+      throw bad(`the capacity of ${this.#at.where} is ${capacity}, but must be a whole number of at least 1`);
+    this.#capacity = capacity;
+  }
+
+  /** Writes the priority and the value of `key`. */
+  set(key: Name, priority: number, value: V, options: CallOptions = {}): Promise<Changed> {
+    return this.extend([{ key, priority, value }], options);
+  }
+
+  /** Writes all entries atomically. */
+  async extend(
+    entries: Iterable<{ readonly key: Name; readonly priority: number; readonly value: V }>,
+    options: CallOptions = {},
+  ): Promise<Changed> {
+    const items: AddItem[] = [];
+    const { where } = this.#at;
+    for (const entry of checkIterable(where, 'the list of entries', entries, ENTRY_SHAPE)) {
+      if (typeof entry !== 'object' || entry === null || !('key' in entry && 'priority' in entry))
+        throw badOption(where, 'an entry', entry, ENTRY_SHAPE);
+      const [priority, member] = [this.#checked(entry.priority), this.#at.member(entry.key)];
+      const encoded = this.#values.toStored(entry.value);
+      items.push([priority, member, typeof encoded === 'string' ? encoded : await encoded]);
+    }
+    if (items.length === 0) return await this.#at.nothing(options);
+    return await this.#at.change(this.#add(items), options, this.#trim);
+  }
+
+  /** Changes the priority of an existing key. */
+  async updatePriority(key: Name, priority: number, options: CallOptions = {}): Promise<Changed> {
+    const item = [this.#checked(priority), this.#at.member(key), null] as const;
+    return await this.#at.change(this.#add([item], THERE), options);
+  }
+
+  /** Changes the value of an existing key. */
+  async updateValue(key: Name, value: V, options: CallOptions = {}): Promise<Changed> {
+    const encoded = this.#values.toStored(value);
+    const item = [0, this.#at.member(key), typeof encoded === 'string' ? encoded : await encoded] as const;
+    return await this.#at.change(this.#add([item], THERE, true), options);
+  }
+
+  /**
+   * Writes `next` if the stored value equals `expected`; in both arguments, `undefined` means no entry. The priority is unchanged unless
+   * `options.priority` is given. A new key needs a priority.
+   *
+   * @returns the value that the key has now, which another caller may have written.
+   */
+  async compareExchange(
+    key: Name,
+    expected: V | undefined,
+    next: V | undefined,
+    options: ExchangeOptions = {},
+  ): Promise<Exchanged<V>> {
+    const member = this.#at.member(key);
+    const call = this.#at.callOf(options, EXCHANGE_OPTIONS);
+    const written = next === undefined ? null : await this.#values.toStored(next);
+    for (;;) {
+      const { at, value: entry, unchanged } = await this.see(key, call);
+      const current = entry?.value;
+      if (!this.#values.matches(current, expected)) return { at, exchanged: false, current };
+      const priority = options.priority ?? entry?.priority;
+      if (priority === undefined && written !== null)
+        throw bad(
+          `${this.#at.where} does not contain ${toText(member)} yet: give a priority for the new entry`,
+        );
+      const steps: readonly KvStep[] =
+        written === null
+          ? [{ op: 'zrem', key: this.#at.key, members: [member] }]
+          : [this.#add([[this.#checked(priority ?? 0), member, written]]), ...this.#trim];
+      const done = await this.#at.transact([unchanged], steps, call);
+      if (done !== null)
+        return {
+          at: done.at,
+          exchanged: true,
+          current: written === null ? undefined : this.#values.fromStored(written),
+        };
+    }
+  }
+
+  /** Deletes one entry, or several atomically. */
+  async delete(keys: Name | readonly Name[], options: CallOptions = {}): Promise<Changed> {
+    const members = this.#at.members(keys);
+    if (members.length === 0) return await this.#at.nothing(options);
+    return await this.#at.change({ op: 'zrem', key: this.#at.key, members }, options);
+  }
+
+  /** Deletes all entries with a priority from `min` to `max`, inclusive. */
+  async deleteRange(min: number, max: number, options: CallOptions = {}): Promise<Changed> {
+    const ends = { min: this.#checked(min), max: this.#checked(max) };
+    const range = { by: 'score', ...ends, open: { min: false, max: false } } as const;
+    return await this.#at.change({ op: 'zremrange', key: this.#at.key, range }, options);
+  }
+
+  /** Deletes all entries. */
+  clear(options: CallOptions = {}): Promise<Changed> {
+    return this.#at.clear(options);
+  }
+
+  /** Removes and returns the entry with the lowest priority. */
+  popMin(options: CallOptions = {}): Promise<Taken<QueueEntry<V>>> {
+    return this.#pop('min', options);
+  }
+
+  /** Removes and returns the entry with the highest priority. */
+  popMax(options: CallOptions = {}): Promise<Taken<QueueEntry<V>>> {
+    return this.#pop('max', options);
+  }
+
+  /** Returns the entry with the lowest priority, or undefined if the queue is empty. */
+  min(options: ReadOptions = {}): Promise<QueueEntry<V> | undefined> {
+    return this.#first('up', options);
+  }
+
+  /** Returns the entry with the highest priority, or undefined if the queue is empty. */
+  max(options: ReadOptions = {}): Promise<QueueEntry<V> | undefined> {
+    return this.#first('down', options);
+  }
+
+  /** Returns the entry at `key`, or undefined if there is none. */
+  async get(key: Name, options: ReadOptions = {}): Promise<QueueEntry<V> | undefined> {
+    return (await this.see(key, options)).value;
+  }
+
+  /** Returns the current entry, and a condition that stops a transaction if its value or priority has changed. */
+  async see(key: Name, options: ReadOptions = {}): Promise<Seen<QueueEntry<V>>> {
+    const { key: queue } = this.#at;
+    const member = this.#at.member(key);
+    const { result, at } = await this.#at.query({ op: 'zget', key: queue, members: [member] }, options);
+    const found = scoredOf(result)[0] ?? null;
+    const held = found === null ? null : kept(found.score, found.value);
+    return { at: at.index, value: this.#read(found), unchanged: { key: queue, member, held } };
+  }
+
+  /** Returns the number of entries. */
+  async size(options: ReadOptions = {}): Promise<number> {
+    return integerOf((await this.#at.query({ op: 'size', key: this.#at.key, type: 'zset' }, options)).result);
+  }
+
+  /** Yields all entries from one snapshot, ordered by priority. A large queue is read as the loop advances. */
+  entries(options: EntriesOptions = {}): AsyncIterableIterator<QueueEntry<V>> {
+    const check = () => this.#at.options(options, ENTRIES_OPTIONS);
+    return readIterator(this.#at.client, check, (read) => this.#iterate(read));
+  }
+
+  async *#iterate({ order = 'up', ...read }: EntriesOptions): AsyncGenerator<Iterable<QueueEntry<V>>> {
+    if (order !== 'up' && order !== 'down')
+      throw bad(`${this.#at.where}: order is ${kindOf(order)}, but must be "up" or "down"`);
+    for await (const page of this.#at.pages(this.#range(order, null), read))
+      yield this.#all(page, (decode) => [decode()]);
+  }
+
+  [Symbol.asyncIterator](): AsyncIterableIterator<QueueEntry<V>> {
+    return this.entries();
+  }
+
+  /**
+   * Returns a condition that stops a transaction if the queue changes from now on. The condition therefore covers all later reads of the
+   * queue.
+   */
+  unchanged(options: ReadOptions = {}): Promise<Condition> {
+    return this.#at.unchanged(options);
+  }
+
+  /**
+   * Yields every change in order, as this process applies it, until the signal aborts or the loop is left. Watchers share the decoded
+   * values, so copy a value before you modify it.
+   */
+  watch(options: WatchOptions = {}): EventStream<QueueChange<V>> {
+    const { codec } = this.#values;
+    return watch(
+      this.#at,
+      {
+        type: 'zset',
+        codec,
+        event: (change, place) => this.#event(change, place),
+        content: this.#range('up', null),
+        state: (pages, decode) => this.#whole(pages, decode),
+      },
+      options,
+    );
+  }
+
+  #event({ member, item }: FeedChange, place: Positioned): QueueEntryChange<V> {
+    const key = member ?? '';
+    if (item === null) return { type: 'delete', ...place, key: toText(key) };
+    return { type: 'set', ...place, entry: this.#entry(scored(key, item)) };
+  }
+
+  async #whole(
+    pages: AsyncIterable<KvResult>,
+    decode: Decode,
+  ): Promise<readonly QueueEntry<V>[] | undefined> {
+    const state: QueueEntry<V>[] = [];
+    for await (const page of pages) {
+      for (const entry of this.#all(page, decode)) state.push(entry);
+    }
+    return state.length === 0 ? undefined : state;
+  }
+
+  /** @param keep if true, leaves the priorities of existing keys unchanged. */
+  #add(items: readonly AddItem[], when = ALWAYS, keep = false): KvPlainCommand {
+    return { op: 'zadd', key: this.#at.key, when, options: { changed: true, keep }, items };
+  }
+
+  /** The steps that enforce the capacity after a write. */
+  get #trim(): readonly KvStep[] {
+    if (this.#capacity === null) return [];
+    const range = { by: 'rank', from: 0, to: -1 - this.#capacity } as const;
+    return [{ op: 'zremrange', key: this.#at.key, range }];
+  }
+
+  async #pop(side: 'min' | 'max', options: CallOptions): Promise<Taken<QueueEntry<V>>> {
+    const command = { op: 'zpop', keys: [this.#at.key], side, count: 1 } as const;
+    const { result, at } = await this.#at.execute(command, options);
+    return { at: at.index, value: this.#read(scoredOf(result)[0]) };
+  }
+
+  async #first(direction: 'up' | 'down', options: ReadOptions): Promise<QueueEntry<V> | undefined> {
+    return this.#read(scoredOf((await this.#at.query(this.#range(direction, 1), options)).result)[0]);
+  }
+
+  #range(direction: 'up' | 'down', count: number | null): KvQuery {
+    const range = { by: 'rank', from: 0, to: -1 } as const;
+    return { op: 'zrange', key: this.#at.key, range, direction, offset: 0, count };
+  }
+
+  *#all(result: KvResult, decode: Decode): IterableIterator<QueueEntry<V>> {
+    for (const each of scoredOf(result)) if (each !== null) yield* decode(() => this.#entry(each));
+  }
+
+  #read(found: KvScored | null | undefined): QueueEntry<V> | undefined {
+    return found == null ? undefined : this.#entry(found);
+  }
+
+  #entry({ member, score, value }: KvScored): QueueEntry<V> {
+    // A sorted set member that was added by a Redis client has no value.
+    const read = value === null ? (undefined as V) : this.#values.fromStored(value, () => toText(member));
+    return { key: toText(member), priority: score, value: read };
+  }
+
+  #checked(priority: number): number {
+    if (typeof priority !== 'number' || Number.isNaN(priority))
+      throw bad(`invalid priority ${String(priority)} for ${this.#at.where}: must be a number`);
+    return priority;
+  }
+}
+
+function bad(text: string): SmaltiError {
+  return new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
+}

@@ -1,0 +1,165 @@
+import { describe, expect, it } from 'vitest';
+import { cborCodec } from '../../src/index.ts';
+import { later, three, warningsOf } from '../locks/lock-bench.ts';
+import { allOf, bench } from '../support.ts';
+
+// biome-ignore lint/suspicious/noExplicitAny: JavaScript programs pass these values
+type Untyped = any;
+
+const MINUTE = 60_000;
+
+/** Puts a job, and takes it. */
+async function taken(smalti: Untyped, queueOptions = {}, putOptions = {}): Promise<Untyped> {
+  await smalti.queue('q', queueOptions).put(1, putOptions);
+  return await smalti.queue('q', queueOptions).take();
+}
+
+describe('the input of a queue', () => {
+  it('is decoded once for each attempt', async () => {
+    const queue = bench().collections.queue<string[]>('q');
+    await queue.put(['ada']);
+    const job = await queue.take();
+    job?.value.pop();
+    expect(job?.value).toEqual([]);
+    await job?.retry();
+    expect((await queue.take())?.value).toEqual(['ada']);
+  });
+
+  it('shows which values of a batch were duplicates', async () => {
+    const queue = bench().collections.queue<string>('q');
+    await queue.putAll(['a'], { dedupKey: 'a' });
+    const { duplicates } = await queue.putAll(['a', 'b', 'c', 'b'], { dedupKey: (value) => value });
+    expect(duplicates).toEqual([0, 3]);
+  });
+
+  it('keeps the values of an iterator when a transaction is repeated', async () => {
+    const { collections } = bench();
+    const [queue, cell, values] = [collections.queue('q'), collections.cell('c'), new Set([1, 2]).values()];
+    let attempts = 0;
+    await collections.transaction(async (tx) => {
+      await tx.on(cell).get();
+      if (attempts++ === 0) await cell.set(1);
+      tx.on(queue).putAll(values);
+    });
+    expect([attempts, await queue.size()]).toEqual([2, 2]);
+  });
+
+  it('lets 0 and numeric strings on a put override the queue', async () => {
+    const queue: Untyped = bench().collections.queue('q', { priority: 5, keepResultMs: MINUTE });
+    const { id } = await queue.put('plain', { priority: 0, keepResultMs: '0', delayMs: -0.2 });
+    await queue.put('urgent', { priority: '7', attempts: null });
+    expect(await allOf(queue.list('waiting'))).toMatchObject([{ priority: 7 }, { priority: 0 }]);
+    await expect(queue.result(id)).rejects.toThrow('keeps no result');
+  });
+
+  it.each([
+    [{ delayMs: 10 * MINUTE }, [10, 10, 10], /stops doubling at 600000 ms/],
+    [{ delayMs: 10 * MINUTE, maxDelayMs: Number.POSITIVE_INFINITY }, [10, 20, 40], /^$/],
+    [{ delayMs: 10 * MINUTE, maxDelayMs: 20 * MINUTE }, [10, 20, 20], /^$/],
+  ])('backs off as %o says', async (backoff, minutes, warning) => {
+    const { sim, a, b } = three();
+    const queue = a.collections.queue('q');
+    const { id } = await sim.complete(queue.put(1, { backoff }));
+    void later(b.collections.queue('q').work(() => Promise.reject(new Error('down'))));
+    const delays: number[] = [];
+    while (delays.length < minutes.length) {
+      await sim.runFor(1_000);
+      const { dueAt, createdAt } = (await sim.complete(queue.status(id))) ?? {};
+      delays.push(Math.round((Number(dueAt) - Number(createdAt)) / MINUTE));
+      await sim.complete(queue.retry(id));
+    }
+    expect(delays).toEqual(minutes);
+    expect(warningsOf(a)).toMatch(warning);
+  });
+
+  it.each<[message: string, call: (smalti: Untyped) => Promise<unknown>]>([
+    ['one key for 2 values', (smalti) => smalti.queue('q').putAll([1, 2], { dedupKey: 'k' })],
+    [
+      'one key for 2 values',
+      (smalti) =>
+        smalti.transaction((tx: Untyped) => tx.on(smalti.queue('q')).putAll([1, 2], { dedupKey: 'k' })),
+    ],
+    ['dedupKey is a promise', (smalti) => smalti.queue('q').put(1, { dedupKey: async () => 'k' })],
+    ['delayMs is a Date', (smalti) => smalti.queue('q').put(1, { delayMs: new Date(0) })],
+    ['did you mean timeLimitMs?', (smalti) => smalti.queue('q').put(1, { timeout: 1 })],
+    ['did you mean dedupKey?', (smalti) => smalti.queue('q').put(1, { jobId: 'k' })],
+    [
+      'backoff: unknown option type',
+      (smalti) => smalti.queue('q').put(1, { backoff: { type: 'fixed', delay: 1 } }),
+    ],
+    ['did you mean rateLimit?', (smalti) => smalti.queue('q').work(() => {}, { limiter: {} })],
+  ])('is refused with "%s"', async (message, call) => {
+    const { collections, log } = bench();
+    await expect(call(collections)).rejects.toThrow(message);
+    expect(log).toEqual([]);
+  });
+
+  const kept = { keepResultMs: MINUTE };
+  const stopped = { signal: AbortSignal.abort() };
+  it.each<[warning: string, call: (smalti: Untyped) => Promise<unknown>]>([
+    [
+      'dedupKey contains "undefined"',
+      (smalti) => smalti.queue('q').put(1, { dedupKey: `user:${undefined}` }),
+    ],
+    ['key contains "[object Object]"', (smalti) => smalti.queue('q').put({}, { key: String })],
+    ['the same key for all 2 values', (smalti) => smalti.queue('q').putAll([1, 2], { dedupKey: () => 'k' })],
+    [
+      'dedupUntil.extend is unknown',
+      (smalti) => smalti.queue('q').put(1, { dedupKey: 'k', dedupUntil: { afterMs: 1, extend: true } }),
+    ],
+    ['if that is a timestamp', (smalti) => smalti.queue('q').put(1, { delayMs: 1.8e12 })],
+    ['if that is a timestamp', async (smalti) => (await taken(smalti)).retry(1.8e12)],
+    [
+      'stops doubling',
+      (smalti) => smalti.queue('q', { backoff: { delayMs: 1_000 } }).put(1, { attempts: 11 }),
+    ],
+    [
+      'stops doubling',
+      (smalti) => smalti.queue('q', { backoff: { delayMs: MINUTE } }).work(() => {}, stopped),
+    ],
+    [
+      'both backoff and retryMs',
+      (smalti) => smalti.queue('q', { backoff: 5 }).work(() => {}, { ...stopped, retryMs: 1 }),
+    ],
+    ['timeLimitMs has no effect', (smalti) => taken(smalti, {}, { timeLimitMs: 5 })],
+    ['ignores backoff', async (smalti) => (await taken(smalti, { backoff: 5 })).retry()],
+    ['pass false to remove', (smalti) => smalti.queue('q').configure({ rateLimit: null })],
+    [
+      'pass them to transaction()',
+      (smalti) => smalti.transaction((tx: Untyped) => tx.on(smalti.queue('q')).put(1, { timeoutMs: 5 })),
+    ],
+    ['put without keepResultMs', async (smalti) => (await taken(smalti)).done({ result: 1 })],
+    [
+      'a result contains an object of type Map',
+      async (smalti) => (await taken(smalti, kept)).done({ result: new Map() }),
+    ],
+    [
+      'a result contains an object of type Uint8Array',
+      async (smalti) => {
+        const job = await taken(smalti, kept);
+        await smalti.transaction((tx: Untyped) => tx.done(job, { pdf: Buffer.of(1) }));
+      },
+    ],
+    [
+      'a result contains an object of type Date',
+      async (smalti) => (await taken(smalti, { ...kept, codec: cborCodec() })).done({ result: new Date(0) }),
+    ],
+    ['a progress report contains NaN', async (smalti) => (await taken(smalti)).progress(Number.NaN)],
+  ])('works, and warns once: %s', async (warning, call) => {
+    const { collections, warnings } = bench();
+    await call(collections);
+    await call(collections);
+    expect(warnings).toEqual([expect.stringContaining(warning)]);
+  });
+
+  it('causes no warning if it is ordinary', async () => {
+    const { collections, warnings } = bench();
+    const job = await taken(
+      collections,
+      { ...kept, attempts: 10, backoff: { delayMs: 1_000 } },
+      { dedupKey: 'annulled' },
+    );
+    await job.done({ result: { at: new Date(0) } });
+    expect(warnings).toEqual([]);
+  });
+});
