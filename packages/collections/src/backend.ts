@@ -4,19 +4,18 @@
  */
 
 export { onAbort } from '@smalti/core';
+export type { TopicListener, TopicPort } from './backend/keyspace-client.ts';
+export { BARRIER, conditionsOn, LocalFeed, observedKeys, workersIn } from './backend/local-view.ts';
+export type * from './backend/state-view.ts';
 export {
   CALL_OPTIONS,
   type CallOptions,
-  type Placed,
   READ_OPTIONS,
   type ReadConsistency,
   type ReadOptions,
-  type TopicListener,
-  type TopicPort,
-} from './backend/keyspace-client.ts';
-export { BARRIER, conditionsOn, LocalFeed, observedKeys, workersIn } from './backend/local-view.ts';
-export type * from './backend/state-view.ts';
+} from './calls/call-options.ts';
 export { badOption, readOptions } from './calls/option-checks.ts';
+export type { Placed } from './calls/results.ts';
 export { bytesOf, toText } from './calls/stored-text.ts';
 export { type CloseOptions, Collections } from './facade/collections.ts';
 export { exemptFromProxies } from './facade/proxies.ts';

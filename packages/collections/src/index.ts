@@ -31,99 +31,36 @@ export {
   parseInteger,
   textOf,
 } from '@smalti/keyspace';
-export {
-  type CallOptions,
-  type CellChange,
-  type CellOptions,
-  type Changed,
-  type Cleared,
-  type CloseOptions,
-  Collections,
-  type Condition,
-  type ConsumeOptions,
-  cborCodec,
-  type EntryOptions,
-  type Exchanged,
-  type IncrementOptions,
-  type KeyspaceClient,
-  type Lagged,
-  type MapChange,
-  type Mirror,
-  type MirrorOptions,
-  type Name,
-  type Placed,
-  type Positioned,
-  type QueueChange,
-  type QueueEntry,
-  type QueueOptions,
-  type RateLimit,
-  type RateLimitDecision,
-  RateLimiter,
-  type RateLimitState,
-  type ReadConsistency,
-  type ReadOptions,
-  type RefundOptions,
-  type ReplaceOptions,
-  ReplicatedCell,
-  ReplicatedMap,
-  ReplicatedOnce,
-  ReplicatedPriorityQueue,
-  ReplicatedSet,
-  ReplicatedVec,
-  type Schema,
-  type Seen,
-  type SetChange,
-  type SubscribeOptions,
-  type Taken,
-  Topic,
-  type TopicEvent,
-  type TopicListener,
-  type TopicPort,
-  type TopicSubscription,
-  type Updated,
-  type Updater,
-  type ValueOptions,
-  type VecChange,
-  type WatchOptions,
-} from './facade/index.ts';
-export {
-  type Backoff,
-  type CancelOptions,
-  type DeadJob,
-  type DeadJobRetention,
-  DeadJobs,
-  type DoneOptions,
-  type Drained,
-  type FailedAttempt,
-  Job,
-  type JobError,
-  type JobEvent,
-  type JobEventOptions,
-  type JobEventsLagged,
-  type JobInfo,
-  type JobKey,
-  type JobOptions,
-  type JobReference,
-  type JobState,
-  type JobStatus,
-  type JobTelemetry,
-  type PauseOptions,
-  type ProducerOptions,
-  type PutAllResult,
-  type PutOptions,
-  type PutResult,
-  type QueueLimits,
-  type QueueSettings,
-  type QueueStats,
-  type ResultOptions,
-  type RetryOptions,
-  type TraceContext,
-  UnrecoverableError,
-  type Work,
-  type WorkOptions,
-  WorkQueue,
-  type WorkQueueOptions,
-} from './jobs/queue/index.ts';
+export type { KeyspaceClient, TopicListener, TopicPort } from './backend/keyspace-client.ts';
+export type { Mirror, MirrorOptions } from './backend/state-view.ts';
+export type { CallOptions, ReadConsistency, ReadOptions } from './calls/call-options.ts';
+export type { Changed, Condition, Exchanged, Placed, Seen } from './calls/results.ts';
+export type { Name } from './calls/stored-text.ts';
+export { type CloseOptions, Collections } from './facade/collections.ts';
+export { type JobError, UnrecoverableError } from './jobs/model/job-error.ts';
+export type { FailedAttempt, JobInfo, JobState, JobStatus } from './jobs/model/job-info.ts';
+export type {
+  Backoff,
+  JobKey,
+  JobOptions,
+  ProducerOptions,
+  PutOptions,
+  WorkQueueOptions,
+} from './jobs/model/job-options.ts';
+export type { PutAllResult, PutResult } from './jobs/model/put.ts';
+export type {
+  DeadJobRetention,
+  PauseOptions,
+  QueueLimits,
+  QueueSettings,
+} from './jobs/model/queue-settings.ts';
+export type { QueueStats } from './jobs/model/queue-stats.ts';
+export type { ResultOptions } from './jobs/model/result-waiters.ts';
+export type { JobTelemetry, TraceContext } from './jobs/model/tracing.ts';
+export type { CancelOptions, Drained, JobReference } from './jobs/queue/control.ts';
+export { type DeadJob, DeadJobs } from './jobs/queue/dead-jobs.ts';
+export type { JobEvent, JobEventOptions, JobEventsLagged } from './jobs/queue/events.ts';
+export { WorkQueue } from './jobs/queue/work-queue.ts';
 export type {
   RecentRun,
   RunningSchedule,
@@ -136,19 +73,37 @@ export type {
   StoredScheduleOptions,
 } from './jobs/schedule/schedule-types.ts';
 export { StoredSchedules } from './jobs/schedule/stored-schedules.ts';
+export { type DoneOptions, Job, type RetryOptions } from './jobs/worker/job.ts';
+export type { Work, WorkOptions } from './jobs/worker/worker.ts';
+export { cborCodec } from './keys/cbor-codec.ts';
+export type { Schema, ValueOptions } from './keys/values.ts';
+export type { Cleared, Lagged, Positioned, WatchOptions } from './keys/watch.ts';
+export type { ElectOptions, Lead } from './locks/elect.ts';
+export { Held } from './locks/held.ts';
+export { type Holder, Lock } from './locks/lock.ts';
+export type { LockOptions } from './locks/lock-options.ts';
+export type { RateLimit } from './rate-limits/rate-limit.ts';
 export {
-  type ElectOptions,
-  Held,
-  type Holder,
-  type Lead,
-  Lock,
-  type LockOptions,
-} from './locks/index.ts';
-export type {
-  InTransaction,
-  Transacted,
-  Transaction,
-  TransactionOptions,
-  TransactionWork,
-} from './transaction/index.ts';
+  type ConsumeOptions,
+  type RateLimitDecision,
+  RateLimiter,
+  type RateLimitState,
+  type RefundOptions,
+} from './rate-limits/rate-limiter.ts';
+export { type CellChange, type CellOptions, ReplicatedCell } from './structures/replicated-cell.ts';
+export { type EntryOptions, type MapChange, ReplicatedMap } from './structures/replicated-map.ts';
+export { ReplicatedOnce } from './structures/replicated-once.ts';
+export {
+  type QueueChange,
+  type QueueEntry,
+  type QueueOptions,
+  ReplicatedPriorityQueue,
+} from './structures/replicated-priority-queue.ts';
+export { ReplicatedSet, type SetChange } from './structures/replicated-set.ts';
+export { ReplicatedVec, type Taken, type VecChange } from './structures/replicated-vec.ts';
+export type { IncrementOptions, ReplaceOptions, Updated, Updater } from './structures/single-value.ts';
+export { type SubscribeOptions, Topic, type TopicEvent, type TopicSubscription } from './topics/topic.ts';
+export type { Transaction, TransactionWork } from './transaction/attempt.ts';
+export type { InTransaction } from './transaction/in-transaction.ts';
+export type { Transacted, TransactionOptions } from './transaction/transact.ts';
 export type { EventStream } from './waiting/iterators.ts';

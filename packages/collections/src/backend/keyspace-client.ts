@@ -1,4 +1,4 @@
-import type { Clock, Codec, Cursor, Logger, OptionNames, Random, SmaltiError } from '@smalti/core';
+import type { Clock, Logger, Random, SmaltiError } from '@smalti/core';
 import {
   type Changes,
   type KvCommand,
@@ -7,32 +7,8 @@ import {
   type KvResult,
   withFallbacks,
 } from '@smalti/keyspace/wire';
-
-/** The timeout and the abort signal of a call. */
-export interface CallOptions {
-  readonly signal?: AbortSignal;
-  /** In milliseconds. By default a call times out after ten seconds without progress. */
-  readonly timeoutMs?: number;
-}
-
-export const CALL_OPTIONS: OptionNames<CallOptions> = { signal: true, timeoutMs: true };
-
-/** How fresh a read must be: see `Consistency` of `@smalti/raft`. */
-export type ReadConsistency = 'strong' | 'weak' | { readonly maxAgeMs: number };
-
-/** The options of a read. */
-export interface ReadOptions extends CallOptions {
-  /** Default `strong`, which is linearizable: the read sees every write that was acknowledged anywhere before the call. */
-  readonly consistency?: ReadConsistency;
-}
-
-export const READ_OPTIONS: OptionNames<ReadOptions> = { ...CALL_OPTIONS, consistency: true };
-
-/** A result, with the log position at which it was computed. */
-export interface Placed {
-  readonly result: KvResult;
-  readonly at: Cursor;
-}
+import type { CallOptions, ReadConsistency } from '../calls/call-options.ts';
+import type { Placed } from '../calls/results.ts';
 
 /** The connection of the typed API to a group that runs the keyspace. */
 export interface KeyspaceClient {
@@ -106,68 +82,6 @@ export interface TopicListener {
   failed(error: SmaltiError): void;
 }
 
-/** A condition of a transaction: that a value is unchanged, or that a lock or a job is still held. */
-export type Condition = KvCondition;
-
-/** A value that was read, with a transaction condition that holds while the value is unchanged. */
-export interface Seen<V> {
-  /** The read includes all writes up to this log index. */
-  readonly at: number;
-  /** Undefined if there was no value. */
-  readonly value: V | undefined;
-  readonly unchanged: Condition;
-}
-
-/** The result of a write. */
-export interface Changed {
-  /** The log index of the write. Pass it to `reaches` to wait for the write in another process. */
-  readonly at: number;
-  /** False if the write had no effect, or its condition failed. */
-  readonly changed: boolean;
-}
-
-/** The result of `compareExchange`. */
-export interface Exchanged<V> {
-  readonly at: number;
-  readonly exchanged: boolean;
-  /** The value after the call. */
-  readonly current: V | undefined;
-}
-
-/**
- * A validator for written values, from any library that implements Standard Schema (https://standardschema.dev): Zod, Valibot, ArkType.
- */
-export interface Schema<V> {
-  readonly '~standard': {
-    readonly version: 1;
-    readonly vendor: string;
-    readonly validate: (value: unknown) => SchemaResult<V> | Promise<SchemaResult<V>>;
-    readonly types?: { readonly input: unknown; readonly output: V } | undefined;
-  };
-}
-
-type SchemaResult<V> =
-  | { readonly value: V; readonly issues?: undefined }
-  | {
-      readonly issues: readonly {
-        readonly message: string;
-        readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
-      }[];
-    };
-
-/** How the values of a collection are encoded and validated. */
-export interface ValueOptions<V> {
-  /**
-   * Default: JSON, which `redis-cli` can show; for a set, text. Use `textCodec` for text that Redis clients write, `bytesCodec` for bytes,
-   * and `cborCodec()` for values that JSON loses, such as a `Map`.
-   */
-  readonly codec?: Codec<V>;
-  /** Validates each value before it is written. */
-  readonly schema?: Schema<V>;
-}
-
-export const VALUE_OPTIONS: OptionNames<ValueOptions<unknown>> = { codec: true, schema: true };
-
 /** Sends a command, which may use the operations of the newest state machine version. */
 export function execute(
   client: Pick<KeyspaceClient, 'execute' | 'downgrades'>,
@@ -175,14 +89,6 @@ export function execute(
   options: CallOptions,
 ): Promise<Placed> {
   return client.execute(client.downgrades ? command : withFallbacks(command), options);
-}
-
-/** Picks the options that are passed on to the group. */
-export function callOf({ signal, timeoutMs }: CallOptions): CallOptions {
-  return {
-    ...(signal === undefined ? {} : { signal }),
-    ...(timeoutMs === undefined ? {} : { timeoutMs }),
-  };
 }
 
 /** Converts a group time to a date in calendar time. */

@@ -9,8 +9,9 @@ import {
   queueKey,
   waitersKey,
 } from '@smalti/keyspace/wire';
+import { callOf, type ReadOptions } from '../calls/call-options.ts';
 import { type Listen, untilAnswered } from '../waiting/deadline.ts';
-import { callOf, type KeyspaceClient, type ReadOptions } from './keyspace-client.ts';
+import type { KeyspaceClient } from './keyspace-client.ts';
 import type {
   Backend,
   Feed,

@@ -1,7 +1,8 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import type { Change, KvCondition, KvQuery, KvResult } from '@smalti/keyspace/wire';
+import type { CallOptions, ReadOptions } from '../calls/call-options.ts';
 import type { Listen } from '../waiting/deadline.ts';
-import type { CallOptions, KeyspaceClient, ReadOptions } from './keyspace-client.ts';
+import type { KeyspaceClient } from './keyspace-client.ts';
 
 /**
  * The typed API runs on a backend: a member, which has the state, or a client, which has none. Code that takes a `Backend` works on

@@ -1,5 +1,39 @@
-import { type ErrorCode, SmaltiError } from '@smalti/core';
-import { type KvResult, type KvScored, OUT_OF_MEMORY } from '@smalti/keyspace/wire';
+import { type Cursor, type ErrorCode, SmaltiError } from '@smalti/core';
+import { type KvCondition, type KvResult, type KvScored, OUT_OF_MEMORY } from '@smalti/keyspace/wire';
+
+/** A result, with the log position at which it was computed. */
+export interface Placed {
+  readonly result: KvResult;
+  readonly at: Cursor;
+}
+
+/** A condition of a transaction: that a value is unchanged, or that a lock or a job is still held. */
+export type Condition = KvCondition;
+
+/** A value that was read, with a transaction condition that holds while the value is unchanged. */
+export interface Seen<V> {
+  /** The read includes all writes up to this log index. */
+  readonly at: number;
+  /** Undefined if there was no value. */
+  readonly value: V | undefined;
+  readonly unchanged: Condition;
+}
+
+/** The result of a write. */
+export interface Changed {
+  /** The log index of the write. Pass it to `reaches` to wait for the write in another process. */
+  readonly at: number;
+  /** False if the write had no effect, or its condition failed. */
+  readonly changed: boolean;
+}
+
+/** The result of `compareExchange`. */
+export interface Exchanged<V> {
+  readonly at: number;
+  readonly exchanged: boolean;
+  /** The value after the call. */
+  readonly current: V | undefined;
+}
 
 /** @throws SmaltiError `REJECTED` if the result is an error. */
 export function checked(result: KvResult, where: string): KvResult {

@@ -1,28 +1,14 @@
 import { ClosableIterator, checkOptions, type OptionNames } from '@smalti/core';
-import {
-  CALL_OPTIONS,
-  type CallOptions,
-  type Changed,
-  type ReadOptions,
-  VALUE_OPTIONS,
-  type ValueOptions,
-} from '../backend/keyspace-client.ts';
 import type { Backend } from '../backend/state-view.ts';
+import { CALL_OPTIONS, type CallOptions, type ReadOptions } from '../calls/call-options.ts';
 import { checkFunction, readOptions, wholeNumber } from '../calls/option-checks.ts';
+import type { Changed } from '../calls/results.ts';
 import { type Name, toStored, toText } from '../calls/stored-text.ts';
-import {
-  DeadJobs,
-  Job,
-  ProcessWorkers,
-  type PutResult,
-  type QueueStats,
-  queueViews,
-  statsOf,
-  WORK_QUEUE_OPTIONS,
-  type Work,
-  WorkQueue,
-  type WorkQueueOptions,
-} from '../jobs/queue/index.ts';
+import { WORK_QUEUE_OPTIONS, type WorkQueueOptions } from '../jobs/model/job-options.ts';
+import type { PutResult } from '../jobs/model/put.ts';
+import { type QueueStats, queueViews, statsOf } from '../jobs/model/queue-stats.ts';
+import { DeadJobs } from '../jobs/queue/dead-jobs.ts';
+import { WorkQueue } from '../jobs/queue/work-queue.ts';
 import type {
   RunningSchedule,
   ScheduledRun,
@@ -30,19 +16,17 @@ import type {
   ScheduleOptions,
 } from '../jobs/schedule/schedule-types.ts';
 import { StoredSchedules } from '../jobs/schedule/stored-schedules.ts';
+import { Job } from '../jobs/worker/job.ts';
+import { ProcessWorkers, type Work } from '../jobs/worker/worker.ts';
 import { StoredKey } from '../keys/stored-key.ts';
-import {
-  ELECT_OPTIONS,
-  type ElectOptions,
-  elect,
-  Held,
-  type Lead,
-  Lock,
-  type LockOptions,
-  ProcessLocks,
-  termsOf,
-} from '../locks/index.ts';
-import { type RateLimit, RateLimiter } from '../rate-limits/rate-limiter.ts';
+import { VALUE_OPTIONS, type ValueOptions } from '../keys/values.ts';
+import { ELECT_OPTIONS, type ElectOptions, elect, type Lead } from '../locks/elect.ts';
+import { Held } from '../locks/held.ts';
+import { Lock } from '../locks/lock.ts';
+import { type LockOptions, termsOf } from '../locks/lock-options.ts';
+import { ProcessLocks } from '../locks/process-locks.ts';
+import type { RateLimit } from '../rate-limits/rate-limit.ts';
+import { RateLimiter } from '../rate-limits/rate-limiter.ts';
 import { ReplicatedCell } from '../structures/replicated-cell.ts';
 import { ReplicatedMap } from '../structures/replicated-map.ts';
 import { ReplicatedOnce } from '../structures/replicated-once.ts';
@@ -54,13 +38,9 @@ import {
 import { ReplicatedSet } from '../structures/replicated-set.ts';
 import { ReplicatedVec } from '../structures/replicated-vec.ts';
 import { Topic } from '../topics/topic.ts';
-import {
-  made,
-  type Transacted,
-  type TransactionOptions,
-  type TransactionWork,
-  transact,
-} from '../transaction/index.ts';
+import type { TransactionWork } from '../transaction/attempt.ts';
+import { made } from '../transaction/sources.ts';
+import { type Transacted, type TransactionOptions, transact } from '../transaction/transact.ts';
 import { Shutdown } from '../waiting/shutdown.ts';
 import { runSchedule, schedule, schedules, unschedule } from './declared-schedules.ts';
 import { exemptFromProxies } from './proxies.ts';

@@ -1,8 +1,9 @@
 import { abortedError, type Codec, jsonCodec } from '@smalti/core';
 import { SCHEDULE_QUEUE_PREFIX } from '@smalti/keyspace/wire';
-import type { CallOptions, Changed, ReadOptions } from '../backend/keyspace-client.ts';
 import type { Backend } from '../backend/state-view.ts';
+import type { CallOptions, ReadOptions } from '../calls/call-options.ts';
 import { badOption } from '../calls/option-checks.ts';
+import type { Changed } from '../calls/results.ts';
 import { toText } from '../calls/stored-text.ts';
 import type { PutResult } from '../jobs/model/put.ts';
 import { queueViews } from '../jobs/model/queue-stats.ts';

@@ -7,17 +7,7 @@ import type {
   KvStep,
   MirroredQuery,
 } from '@smalti/keyspace/wire';
-import {
-  CALL_OPTIONS,
-  type CallOptions,
-  type Changed,
-  type Condition,
-  callOf,
-  execute,
-  type Placed,
-  READ_OPTIONS,
-  type ReadOptions,
-} from '../backend/keyspace-client.ts';
+import { execute } from '../backend/keyspace-client.ts';
 import { BARRIER, viewOf } from '../backend/local-view.ts';
 import type {
   Backend,
@@ -27,8 +17,15 @@ import type {
   Mirror,
   MirrorOptions,
 } from '../backend/state-view.ts';
+import {
+  CALL_OPTIONS,
+  type CallOptions,
+  callOf,
+  READ_OPTIONS,
+  type ReadOptions,
+} from '../calls/call-options.ts';
 import { listOf, readOptions, toNumber, wholeNumber } from '../calls/option-checks.ts';
-import { checked, integerOf } from '../calls/results.ts';
+import { type Changed, type Condition, checked, integerOf, type Placed } from '../calls/results.ts';
 import { type Name, toStored, toText } from '../calls/stored-text.ts';
 import { type Pages, readIterator } from '../waiting/iterators.ts';
 import { type Decoder, mirrorOf } from './mirror.ts';

@@ -1,9 +1,42 @@
-import { type Codec, decodeTrusted, jsonCodec, SmaltiError, textCodec } from '@smalti/core';
+import { type Codec, decodeTrusted, jsonCodec, type OptionNames, SmaltiError, textCodec } from '@smalti/core';
 import { dequal } from 'dequal';
-import type { Schema, ValueOptions } from '../backend/keyspace-client.ts';
 import { bytesOf, isBytes, kindOf, toStored, toText } from '../calls/stored-text.ts';
 import { warnOfJsonLoss } from './json-losses.ts';
 import type { StoredKey } from './stored-key.ts';
+
+/**
+ * A validator for written values, from any library that implements Standard Schema (https://standardschema.dev): Zod, Valibot, ArkType.
+ */
+export interface Schema<V> {
+  readonly '~standard': {
+    readonly version: 1;
+    readonly vendor: string;
+    readonly validate: (value: unknown) => SchemaResult<V> | Promise<SchemaResult<V>>;
+    readonly types?: { readonly input: unknown; readonly output: V } | undefined;
+  };
+}
+
+type SchemaResult<V> =
+  | { readonly value: V; readonly issues?: undefined }
+  | {
+      readonly issues: readonly {
+        readonly message: string;
+        readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
+      }[];
+    };
+
+/** How the values of a collection are encoded and validated. */
+export interface ValueOptions<V> {
+  /**
+   * Default: JSON, which `redis-cli` can show; for a set, text. Use `textCodec` for text that Redis clients write, `bytesCodec` for bytes,
+   * and `cborCodec()` for values that JSON loses, such as a `Map`.
+   */
+  readonly codec?: Codec<V>;
+  /** Validates each value before it is written. */
+  readonly schema?: Schema<V>;
+}
+
+export const VALUE_OPTIONS: OptionNames<ValueOptions<unknown>> = { codec: true, schema: true };
 
 /** All collections use this one instance, because watchers share decoded values only if they use the same codec object. */
 const json = jsonCodec<unknown>();

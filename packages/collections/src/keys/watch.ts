@@ -1,6 +1,5 @@
 import { type OptionNames, onAbort, SmaltiError } from '@smalti/core';
 import type { KvQuery, KvResult } from '@smalti/keyspace/wire';
-import type { CallOptions } from '../backend/keyspace-client.ts';
 import { BARRIER, viewOf } from '../backend/local-view.ts';
 import type {
   Backend,
@@ -10,6 +9,7 @@ import type {
   FeedStart,
   FeedSubject,
 } from '../backend/state-view.ts';
+import type { CallOptions } from '../calls/call-options.ts';
 import { badOption } from '../calls/option-checks.ts';
 import { checked, isOfAnother } from '../calls/results.ts';
 import { aborting, firstOf, untilAnswered } from '../waiting/deadline.ts';

@@ -1,6 +1,7 @@
 import { type KvCommand, type KvResult, latin1Of, waiterRefreshMs } from '@smalti/keyspace/wire';
-import { type CallOptions, execute } from '../backend/keyspace-client.ts';
+import { execute } from '../backend/keyspace-client.ts';
 import type { Backend } from '../backend/state-view.ts';
+import type { CallOptions } from '../calls/call-options.ts';
 import { checked } from '../calls/results.ts';
 import type { Terms } from './lock-options.ts';
 

@@ -1,9 +1,9 @@
 import { DEFAULT_CALL_TIMEOUT_MS, SmaltiError, type Timer } from '@smalti/core';
 import { MAX_LOCK_NAME_BYTES, TRANSACTION_LOCK_PREFIX, TRANSACTION_LOCK_TTL_MS } from '@smalti/keyspace/wire';
-import type { CallOptions, Condition } from '../backend/keyspace-client.ts';
 import { viewOf } from '../backend/local-view.ts';
 import type { Backend } from '../backend/state-view.ts';
-import { textIn } from '../calls/results.ts';
+import type { CallOptions } from '../calls/call-options.ts';
+import { type Condition, textIn } from '../calls/results.ts';
 import { continuous, Deadline } from '../waiting/deadline.ts';
 import { type Place, WaitQueues } from '../waiting/wait-queues.ts';
 import { Claim } from './claim.ts';

@@ -4,7 +4,7 @@ import {
   callOf,
   READ_OPTIONS,
   type ReadOptions,
-} from '../backend/keyspace-client.ts';
+} from '../calls/call-options.ts';
 import { checkFunction, readOptions } from '../calls/option-checks.ts';
 import { scoredOf } from '../calls/results.ts';
 import { toText } from '../calls/stored-text.ts';

@@ -1,6 +1,6 @@
 import { SmaltiError, type Timer, withSignal } from '@smalti/core';
-import type { CallOptions } from '../backend/keyspace-client.ts';
 import type { Backend } from '../backend/state-view.ts';
+import type { CallOptions } from '../calls/call-options.ts';
 import { scoredOf } from '../calls/results.ts';
 import { toText } from '../calls/stored-text.ts';
 import { Deadline } from '../waiting/deadline.ts';

@@ -1,7 +1,7 @@
 import type { Backend } from '../backend/state-view.ts';
 import { warnOnce } from '../calls/warnings.ts';
 import type { StoredKey } from '../keys/stored-key.ts';
-import type { RateLimit } from './rate-limiter.ts';
+import type { RateLimit } from './rate-limit.ts';
 
 /** The maximum number of limiter names that a process remembers. */
 const MAX_NAMES = 1_000;

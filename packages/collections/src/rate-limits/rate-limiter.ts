@@ -1,19 +1,14 @@
 import type { OptionNames } from '@smalti/core';
 import type { KvResult } from '@smalti/keyspace/wire';
-import { CALL_OPTIONS, type CallOptions, callOf, type ReadOptions } from '../backend/keyspace-client.ts';
 import type { Backend } from '../backend/state-view.ts';
-import { badOption, readOptions, toNumber, wholeNumber } from '../calls/option-checks.ts';
+import { CALL_OPTIONS, type CallOptions, callOf, type ReadOptions } from '../calls/call-options.ts';
+import { badOption } from '../calls/option-checks.ts';
 import { integerOf } from '../calls/results.ts';
 import type { Name } from '../calls/stored-text.ts';
 import { warnOfAccidentalKey, warnOnce } from '../calls/warnings.ts';
 import { StoredKey } from '../keys/stored-key.ts';
 import { RateConflicts } from './rate-conflicts.ts';
-
-/** A rate: at most `limit` units in `windowMs` milliseconds. */
-export interface RateLimit {
-  readonly limit: number;
-  readonly windowMs: number;
-}
+import { MAX_UNITS, type RateLimit, rateLimitOf } from './rate-limit.ts';
 
 /** The options of `consume`. */
 export interface ConsumeOptions extends CallOptions {
@@ -46,10 +41,8 @@ export interface RateLimitDecision extends RateLimitState {
   readonly window: number;
 }
 
-const RATE_LIMIT_OPTIONS: OptionNames<RateLimit> = { limit: true, windowMs: true };
 const CONSUME_OPTIONS: OptionNames<ConsumeOptions> = { ...CALL_OPTIONS, cost: true };
 const REFUND_OPTIONS: OptionNames<RefundOptions> = { ...CONSUME_OPTIONS, window: true };
-const MAX_UNITS = 2 ** 32 - 1;
 /** The longest key that the group stores. */
 const MAX_KEY_BYTES = 1_024;
 
@@ -58,15 +51,6 @@ interface Answer {
   readonly isApplied: boolean;
   readonly state: RateLimitState;
   readonly window: number;
-}
-
-/** Checks a rate. @throws SmaltiError `BAD_OPTION` */
-export function rateLimitOf(where: string, given: RateLimit): RateLimit {
-  const read = readOptions(where, given, RATE_LIMIT_OPTIONS);
-  const limit = wholeNumber(where, 'limit', toNumber(where, 'limit', read.limit), 1);
-  if (limit > MAX_UNITS) throw badOption(where, 'limit', limit, `at most ${MAX_UNITS}`);
-  const windowMs = Math.ceil(toNumber(where, 'windowMs', read.windowMs));
-  return { limit, windowMs: wholeNumber(where, 'windowMs', windowMs, 1) };
 }
 
 /**

@@ -1,22 +1,12 @@
 import type { OptionNames } from '@smalti/core';
 import type { KvResult } from '@smalti/keyspace/wire';
 import { textOf } from '@smalti/keyspace/wire';
-import {
-  CALL_OPTIONS,
-  type CallOptions,
-  type Changed,
-  type Condition,
-  callOf,
-  type Exchanged,
-  type ReadOptions,
-  type Seen,
-  type ValueOptions,
-} from '../backend/keyspace-client.ts';
 import type { Backend, FeedChange, Mirror, MirrorOptions } from '../backend/state-view.ts';
-import { textIn } from '../calls/results.ts';
+import { CALL_OPTIONS, type CallOptions, callOf, type ReadOptions } from '../calls/call-options.ts';
+import { type Changed, type Condition, type Exchanged, type Seen, textIn } from '../calls/results.ts';
 import type { Name } from '../calls/stored-text.ts';
 import { StoredKey } from '../keys/stored-key.ts';
-import { Values } from '../keys/values.ts';
+import { type ValueOptions, Values } from '../keys/values.ts';
 import {
   type Cleared,
   type Decode,

@@ -1,22 +1,19 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
 import { type KvQuery, type KvResult, textOf } from '@smalti/keyspace/wire';
+import type { Backend, FeedChange, Mirror, MirrorOptions } from '../backend/state-view.ts';
+import { CALL_OPTIONS, type CallOptions, callOf, type ReadOptions } from '../calls/call-options.ts';
+import { badOption, checkIterable, isIterable } from '../calls/option-checks.ts';
 import {
-  CALL_OPTIONS,
-  type CallOptions,
   type Changed,
   type Condition,
-  callOf,
   type Exchanged,
-  type ReadOptions,
+  integerOf,
   type Seen,
-  type ValueOptions,
-} from '../backend/keyspace-client.ts';
-import type { Backend, FeedChange, Mirror, MirrorOptions } from '../backend/state-view.ts';
-import { badOption, checkIterable, isIterable } from '../calls/option-checks.ts';
-import { integerOf, valuesOf } from '../calls/results.ts';
+  valuesOf,
+} from '../calls/results.ts';
 import { kindOf, type Name, toText } from '../calls/stored-text.ts';
 import { StoredKey } from '../keys/stored-key.ts';
-import { Values } from '../keys/values.ts';
+import { type ValueOptions, Values } from '../keys/values.ts';
 import {
   type Cleared,
   type Decode,

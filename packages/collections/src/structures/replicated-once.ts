@@ -1,16 +1,10 @@
 import { withSignal } from '@smalti/core';
-import {
-  CALL_OPTIONS,
-  type CallOptions,
-  type Exchanged,
-  type ReadOptions,
-  type ValueOptions,
-} from '../backend/keyspace-client.ts';
 import type { Backend, Mirror, MirrorOptions } from '../backend/state-view.ts';
-import { textIn } from '../calls/results.ts';
+import { CALL_OPTIONS, type CallOptions, type ReadOptions } from '../calls/call-options.ts';
+import { type Exchanged, textIn } from '../calls/results.ts';
 import type { Name } from '../calls/stored-text.ts';
 import { StoredKey } from '../keys/stored-key.ts';
-import { Values } from '../keys/values.ts';
+import { type ValueOptions, Values } from '../keys/values.ts';
 import { untilAnswered } from '../waiting/deadline.ts';
 import { type CellChange, ReplicatedCell } from './replicated-cell.ts';
 

@@ -8,24 +8,20 @@ import {
   kept,
   scored,
 } from '@smalti/keyspace/wire';
+import type { Backend, FeedChange } from '../backend/state-view.ts';
+import { CALL_OPTIONS, type CallOptions, READ_OPTIONS, type ReadOptions } from '../calls/call-options.ts';
+import { badOption, checkIterable } from '../calls/option-checks.ts';
 import {
-  CALL_OPTIONS,
-  type CallOptions,
   type Changed,
   type Condition,
   type Exchanged,
-  READ_OPTIONS,
-  type ReadOptions,
+  integerOf,
   type Seen,
-  VALUE_OPTIONS,
-  type ValueOptions,
-} from '../backend/keyspace-client.ts';
-import type { Backend, FeedChange } from '../backend/state-view.ts';
-import { badOption, checkIterable } from '../calls/option-checks.ts';
-import { integerOf, scoredOf } from '../calls/results.ts';
+  scoredOf,
+} from '../calls/results.ts';
 import { kindOf, type Name, toText } from '../calls/stored-text.ts';
 import { StoredKey } from '../keys/stored-key.ts';
-import { Values } from '../keys/values.ts';
+import { VALUE_OPTIONS, type ValueOptions, Values } from '../keys/values.ts';
 import {
   type Cleared,
   type Decode,

@@ -1,17 +1,11 @@
 import type { KvResult } from '@smalti/keyspace/wire';
-import type {
-  CallOptions,
-  Changed,
-  Condition,
-  ReadOptions,
-  ValueOptions,
-} from '../backend/keyspace-client.ts';
 import type { Backend, FeedChange, Mirror, MirrorOptions } from '../backend/state-view.ts';
+import type { CallOptions, ReadOptions } from '../calls/call-options.ts';
 import { badOption, isIterable, listOf } from '../calls/option-checks.ts';
-import { integerOf, valuesOf } from '../calls/results.ts';
+import { type Changed, type Condition, integerOf, valuesOf } from '../calls/results.ts';
 import { type Name, texts, toStored, toText } from '../calls/stored-text.ts';
 import { StoredKey } from '../keys/stored-key.ts';
-import { Values } from '../keys/values.ts';
+import { type ValueOptions, Values } from '../keys/values.ts';
 import {
   type Cleared,
   type Decode,

@@ -1,16 +1,10 @@
 import type { KvResult } from '@smalti/keyspace/wire';
-import type {
-  CallOptions,
-  Changed,
-  Condition,
-  ReadOptions,
-  ValueOptions,
-} from '../backend/keyspace-client.ts';
 import type { Backend, Mirror, MirrorOptions } from '../backend/state-view.ts';
-import { integerOf, valuesOf } from '../calls/results.ts';
+import type { CallOptions, ReadOptions } from '../calls/call-options.ts';
+import { type Changed, type Condition, integerOf, valuesOf } from '../calls/results.ts';
 import type { Name } from '../calls/stored-text.ts';
 import { StoredKey } from '../keys/stored-key.ts';
-import { Values } from '../keys/values.ts';
+import { type ValueOptions, Values } from '../keys/values.ts';
 import {
   type Cleared,
   type Decode,

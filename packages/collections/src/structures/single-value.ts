@@ -1,16 +1,8 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
 import type { KvStep } from '@smalti/keyspace/wire';
-import {
-  CALL_OPTIONS,
-  type CallOptions,
-  type Condition,
-  callOf,
-  type Exchanged,
-  type ReadOptions,
-  type Seen,
-} from '../backend/keyspace-client.ts';
+import { CALL_OPTIONS, type CallOptions, callOf, type ReadOptions } from '../calls/call-options.ts';
 import { badOption, checkFunction, toNumber } from '../calls/option-checks.ts';
-import { textIn } from '../calls/results.ts';
+import { type Condition, type Exchanged, type Seen, textIn } from '../calls/results.ts';
 import { toText } from '../calls/stored-text.ts';
 import type { StoredKey } from '../keys/stored-key.ts';
 import type { Values } from '../keys/values.ts';

@@ -2,19 +2,13 @@
 
 import { ClosableIterator, type OptionNames, onAbort, SmaltiError } from '@smalti/core';
 import { Fifo } from '@smalti/keyspace/wire';
-import {
-  CALL_OPTIONS,
-  type CallOptions,
-  type TopicListener,
-  type TopicPort,
-  VALUE_OPTIONS,
-  type ValueOptions,
-} from '../backend/keyspace-client.ts';
+import type { TopicListener, TopicPort } from '../backend/keyspace-client.ts';
 import type { Backend } from '../backend/state-view.ts';
+import { CALL_OPTIONS, type CallOptions } from '../calls/call-options.ts';
 import { readOptions, toNumber, wholeNumber } from '../calls/option-checks.ts';
 import { throwIfFailed } from '../calls/results.ts';
 import { type Name, toStored, toText } from '../calls/stored-text.ts';
-import { Values } from '../keys/values.ts';
+import { VALUE_OPTIONS, type ValueOptions, Values } from '../keys/values.ts';
 import { aborting, Deadline, firstOf, Notifier } from '../waiting/deadline.ts';
 import { endWith } from '../waiting/iterators.ts';
 

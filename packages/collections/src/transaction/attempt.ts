@@ -1,9 +1,9 @@
 import { SmaltiError } from '@smalti/core';
 import { type KvQuery, type KvResult, type KvStep, OK } from '@smalti/keyspace/wire';
-import type { Condition, Placed } from '../backend/keyspace-client.ts';
 import { conditionsOn, viewOf } from '../backend/local-view.ts';
 import type { Backend, Looked, RemoteBackend, StateView } from '../backend/state-view.ts';
 import { badOption } from '../calls/option-checks.ts';
+import type { Condition, Placed } from '../calls/results.ts';
 import { warnOnce } from '../calls/warnings.ts';
 import type { Job } from '../jobs/worker/job.ts';
 import { type InTransaction, isUnfit, isWrite } from './in-transaction.ts';

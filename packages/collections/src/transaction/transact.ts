@@ -1,17 +1,11 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
 import type { KvResult } from '@smalti/keyspace/wire';
-import {
-  CALL_OPTIONS,
-  type CallOptions,
-  type Condition,
-  callOf,
-  execute,
-  type Placed,
-} from '../backend/keyspace-client.ts';
+import { execute } from '../backend/keyspace-client.ts';
 import { BARRIER, viewOf } from '../backend/local-view.ts';
 import type { Backend } from '../backend/state-view.ts';
+import { CALL_OPTIONS, type CallOptions, callOf } from '../calls/call-options.ts';
 import { checkFunction, readOptions } from '../calls/option-checks.ts';
-import { checked } from '../calls/results.ts';
+import { type Condition, checked, type Placed } from '../calls/results.ts';
 import { putResultOf } from '../jobs/model/put.ts';
 import { Turn } from '../locks/contention-turn.ts';
 import { Attempt, type DrainedIterators, type TransactionWork, type WrittenStep } from './attempt.ts';

@@ -1,5 +1,5 @@
 import { abortedError, type Clock, onAbort, SmaltiError } from '@smalti/core';
-import { type CallOptions, callOf } from '../backend/keyspace-client.ts';
+import { type CallOptions, callOf } from '../calls/call-options.ts';
 import { isFinal } from '../calls/results.ts';
 
 /** Subscribes `wake` to an event, and returns a function that unsubscribes it. */

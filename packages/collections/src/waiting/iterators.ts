@@ -6,7 +6,7 @@ import {
   SmaltiError,
   withSignal,
 } from '@smalti/core';
-import type { CallOptions } from '../backend/keyspace-client.ts';
+import type { CallOptions } from '../calls/call-options.ts';
 import { processFailure } from '../calls/results.ts';
 
 export type Pages<T> = AsyncIterable<Iterable<T>>;

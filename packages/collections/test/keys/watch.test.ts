@@ -1,6 +1,6 @@
 import { cursor, jsonCodec } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
-import type { Placed } from '../../src/backend/keyspace-client.ts';
+import type { Placed } from '../../src/calls/results.ts';
 import { backend } from '../backend.ts';
 import { bench, take } from '../support.ts';
 

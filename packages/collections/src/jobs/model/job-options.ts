@@ -7,14 +7,10 @@ import {
   NO_EXTRAS,
   NO_TERMS,
 } from '@smalti/keyspace/wire';
-import {
-  CALL_OPTIONS,
-  type CallOptions,
-  VALUE_OPTIONS,
-  type ValueOptions,
-} from '../../backend/keyspace-client.ts';
+import { CALL_OPTIONS, type CallOptions } from '../../calls/call-options.ts';
 import { badOption, readOptions, toNumber, wholeNumber } from '../../calls/option-checks.ts';
 import type { Name } from '../../calls/stored-text.ts';
+import { VALUE_OPTIONS, type ValueOptions } from '../../keys/values.ts';
 import type { JobTelemetry } from './tracing.ts';
 
 /** An exponential backoff. */

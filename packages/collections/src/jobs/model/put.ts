@@ -7,9 +7,8 @@ import {
   NO_EXTRAS,
   shownId,
 } from '@smalti/keyspace/wire';
-import type { Changed } from '../../backend/keyspace-client.ts';
 import { badOption } from '../../calls/option-checks.ts';
-import { integerOf } from '../../calls/results.ts';
+import { type Changed, integerOf } from '../../calls/results.ts';
 import { toStored } from '../../calls/stored-text.ts';
 import { warnOfAccidentalKey, warnOnce } from '../../calls/warnings.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';

@@ -1,12 +1,11 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
 import type { KvPlainCommand, KvResult } from '@smalti/keyspace/wire';
-import { CALL_OPTIONS, type CallOptions, type Changed } from '../../backend/keyspace-client.ts';
+import { CALL_OPTIONS, type CallOptions } from '../../calls/call-options.ts';
 import { badOption, readOptions, toBoolean, toNumber } from '../../calls/option-checks.ts';
-import { integerOf, isFinal } from '../../calls/results.ts';
+import { type Changed, integerOf, isFinal } from '../../calls/results.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
-import { type RateLimit, rateLimitOf } from '../../rate-limits/rate-limiter.ts';
+import { type RateLimit, rateLimitOf } from '../../rate-limits/rate-limit.ts';
 import { Deadline } from '../../waiting/deadline.ts';
-import { RETRY_MS } from '../worker/taker.ts';
 import { warnOfTimestamp } from './ineffective-options.ts';
 import { MAX_COUNT, milliseconds } from './job-options.ts';
 
@@ -157,6 +156,9 @@ export function configuredIn(result: KvResult): { readonly changed: boolean; rea
   const [changed, lastSequence = 0] = result.kind === 'results' ? result.results.map(integerOf) : [];
   return { changed: changed === 1, lastSequence };
 }
+
+/** The pause after a call that the group has not answered. */
+export const RETRY_MS = 1_000;
 
 /**
  * Sends an idempotent command until the group has applied it, and logs the first failure. It keeps retrying while the group still runs an

@@ -1,10 +1,11 @@
 import type { QueueCounters, QueueView } from '@smalti/keyspace/wire';
-import { dateOf, type ReadOptions } from '../../backend/keyspace-client.ts';
+import { dateOf } from '../../backend/keyspace-client.ts';
 import type { Backend } from '../../backend/state-view.ts';
+import type { ReadOptions } from '../../calls/call-options.ts';
 import { jsonIn } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
 import { StoredKey } from '../../keys/stored-key.ts';
-import type { RateLimit } from '../../rate-limits/rate-limiter.ts';
+import type { RateLimit } from '../../rate-limits/rate-limit.ts';
 import type { DeadJobRetention } from './queue-settings.ts';
 
 /** The numbers of a queue's jobs in each state, and its settings. */

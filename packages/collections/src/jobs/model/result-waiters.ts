@@ -1,13 +1,13 @@
 import { SmaltiError } from '@smalti/core';
 import { type JobView, shownId } from '@smalti/keyspace/wire';
-import type { CallOptions } from '../../backend/keyspace-client.ts';
 import { viewOf } from '../../backend/local-view.ts';
+import type { CallOptions } from '../../calls/call-options.ts';
 import { isFinal } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import { aborting, Deadline, firstOf, Notifier } from '../../waiting/deadline.ts';
-import { RETRY_MS } from '../worker/taker.ts';
 import { pageOf, storedJson } from './job-info.ts';
+import { RETRY_MS } from './queue-settings.ts';
 
 /** The options of `result`. Without `timeoutMs` it waits for as long as the job takes. */
 export interface ResultOptions extends CallOptions {

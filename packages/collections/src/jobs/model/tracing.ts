@@ -3,8 +3,6 @@ import { badOption } from '../../calls/option-checks.ts';
 import { toStored, toText } from '../../calls/stored-text.ts';
 import { warnOnce } from '../../calls/warnings.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
-import type { Job } from '../worker/job.ts';
-import type { JobLease } from '../worker/job-lease.ts';
 import { type Failure, failureOf } from './job-error.ts';
 
 /** The headers of a trace context, such as `traceparent`. */
@@ -34,6 +32,18 @@ interface JobSpan {
   setAttribute(name: string, value: string): unknown;
   setStatus(status: { code: number }): unknown;
   end(): void;
+}
+
+interface TracedJob {
+  readonly id: string;
+  readonly attempt: number;
+  readonly traceContext: TraceContext;
+}
+
+/** The members of a job's lease that show why its attempt has failed. */
+interface AttemptOutcome {
+  readonly failure: Failure | undefined;
+  readonly lostReason: unknown;
 }
 
 /** The values of OpenTelemetry's `SpanKind.CONSUMER` and `SpanStatusCode.ERROR`. */
@@ -74,7 +84,7 @@ export class JobTracing {
   }
 
   /** Runs an attempt in a span whose parent is the producer's. Like all spans of Smalti, it contains no keys or values. */
-  during(job: Job<unknown>, lease: JobLease, run: () => unknown): unknown {
+  during(job: TracedJob, lease: AttemptOutcome, run: () => unknown): unknown {
     const { ROOT_CONTEXT, propagation, trace } = this.#api;
     const queue = toText(this.#at.key);
     const attributes = {

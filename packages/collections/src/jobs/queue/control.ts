@@ -1,14 +1,8 @@
 /* The calls that look up, cancel and remove jobs from outside their handlers. */
 import type { OptionNames } from '@smalti/core';
-import {
-  CALL_OPTIONS,
-  type CallOptions,
-  type Changed,
-  callOf,
-  type ReadOptions,
-} from '../../backend/keyspace-client.ts';
+import { CALL_OPTIONS, type CallOptions, callOf, type ReadOptions } from '../../calls/call-options.ts';
 import { toBoolean } from '../../calls/option-checks.ts';
-import { integerOf } from '../../calls/results.ts';
+import { type Changed, integerOf } from '../../calls/results.ts';
 import { type Name, toStored } from '../../calls/stored-text.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import { pageOf, storedId } from '../model/job-info.ts';

@@ -1,6 +1,8 @@
 import { deadIn, shownId } from '@smalti/keyspace/wire';
-import { type CallOptions, type Changed, dateOf, type ReadOptions } from '../../backend/keyspace-client.ts';
+import { dateOf } from '../../backend/keyspace-client.ts';
+import type { CallOptions, ReadOptions } from '../../calls/call-options.ts';
 import { listOf } from '../../calls/option-checks.ts';
+import type { Changed } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import type { Values } from '../../keys/values.ts';

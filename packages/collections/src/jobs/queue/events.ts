@@ -7,9 +7,8 @@ import { toText } from '../../calls/stored-text.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import { aborting, firstOf, untilAnswered } from '../../waiting/deadline.ts';
 import { type EventStream, eventIterator } from '../../waiting/iterators.ts';
-import { configureCommand, configuredIn, sendUntilApplied } from '../model/queue-settings.ts';
+import { configureCommand, configuredIn, RETRY_MS, sendUntilApplied } from '../model/queue-settings.ts';
 import { hasVersion5 } from '../model/queue-state.ts';
-import { RETRY_MS } from '../worker/taker.ts';
 
 /**
  * An event that reports the end of an attempt or of a job. `failed` means that the job will be retried; after its last attempt the event

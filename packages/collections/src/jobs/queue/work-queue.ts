@@ -1,15 +1,9 @@
 import { withSignal } from '@smalti/core';
 import { JOB_STATES } from '@smalti/keyspace/wire';
-import {
-  CALL_OPTIONS,
-  type CallOptions,
-  type Changed,
-  callOf,
-  type ReadOptions,
-} from '../../backend/keyspace-client.ts';
 import type { Backend } from '../../backend/state-view.ts';
+import { CALL_OPTIONS, type CallOptions, callOf, type ReadOptions } from '../../calls/call-options.ts';
 import { badOption, checkFunction } from '../../calls/option-checks.ts';
-import { jsonIn } from '../../calls/results.ts';
+import { type Changed, jsonIn } from '../../calls/results.ts';
 import type { Name } from '../../calls/stored-text.ts';
 import { StoredKey } from '../../keys/stored-key.ts';
 import { Values } from '../../keys/values.ts';

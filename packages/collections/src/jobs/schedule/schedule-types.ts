@@ -1,4 +1,4 @@
-import type { CallOptions } from '../../backend/keyspace-client.ts';
+import type { CallOptions } from '../../calls/call-options.ts';
 import type { Name } from '../../calls/stored-text.ts';
 import type { JobOptions, ProducerOptions } from '../model/job-options.ts';
 import type { WorkOptions } from '../worker/worker.ts';

@@ -8,15 +8,9 @@ import {
   type StoredSchedulePage,
   shownId,
 } from '@smalti/keyspace/wire';
-import {
-  CALL_OPTIONS,
-  type CallOptions,
-  type Changed,
-  callOf,
-  type ReadOptions,
-} from '../../backend/keyspace-client.ts';
+import { CALL_OPTIONS, type CallOptions, callOf, type ReadOptions } from '../../calls/call-options.ts';
 import { badOption, checkIterable, listOf, readOptions } from '../../calls/option-checks.ts';
-import { jsonIn, textIn, valuesOf } from '../../calls/results.ts';
+import { type Changed, jsonIn, textIn, valuesOf } from '../../calls/results.ts';
 import { type Name, toStored, toText } from '../../calls/stored-text.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import type { Values } from '../../keys/values.ts';

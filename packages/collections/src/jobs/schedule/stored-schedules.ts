@@ -1,4 +1,5 @@
-import type { CallOptions, Changed, ReadOptions } from '../../backend/keyspace-client.ts';
+import type { CallOptions, ReadOptions } from '../../calls/call-options.ts';
+import type { Changed } from '../../calls/results.ts';
 import type { Name } from '../../calls/stored-text.ts';
 import type { PutResult } from '../model/put.ts';
 import type { SetScheduleOptions, StoredScheduleEntry, StoredScheduleInfo } from './schedule-types.ts';

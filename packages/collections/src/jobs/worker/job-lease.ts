@@ -7,7 +7,7 @@ import {
   shownId,
   type TakenJob,
 } from '@smalti/keyspace/wire';
-import type { CallOptions } from '../../backend/keyspace-client.ts';
+import type { CallOptions } from '../../calls/call-options.ts';
 import { integerOf, processFailure } from '../../calls/results.ts';
 import { toStored, toText } from '../../calls/stored-text.ts';
 import { warnOfJsonLoss } from '../../keys/json-losses.ts';

@@ -1,13 +1,9 @@
 import type { OptionNames } from '@smalti/core';
 import { createdAt, jobsKey, type KvPlainCommand, notesIn, runNoteIn } from '@smalti/keyspace/wire';
-import {
-  CALL_OPTIONS,
-  type CallOptions,
-  type Condition,
-  callOf,
-  dateOf,
-} from '../../backend/keyspace-client.ts';
+import { dateOf } from '../../backend/keyspace-client.ts';
+import { CALL_OPTIONS, type CallOptions, callOf } from '../../calls/call-options.ts';
 import { toNumber } from '../../calls/option-checks.ts';
+import type { Condition } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
 import type { Values } from '../../keys/values.ts';
 import { warnOfIneffective, warnOfTimestamp } from '../model/ineffective-options.ts';

@@ -8,22 +8,21 @@ import {
   type TakenJob,
   takenIn,
 } from '@smalti/keyspace/wire';
-import type { CallOptions } from '../../backend/keyspace-client.ts';
 import { queueObservation, viewOf } from '../../backend/local-view.ts';
 import type { Observation } from '../../backend/state-view.ts';
+import type { CallOptions } from '../../calls/call-options.ts';
 import { integerOf, isFinal } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import { aborting, Deadline, type Listen, Notifier } from '../../waiting/deadline.ts';
 import type { Shutdown } from '../../waiting/shutdown.ts';
 import { WaitQueues } from '../../waiting/wait-queues.ts';
+import { RETRY_MS } from '../model/queue-settings.ts';
 import { type QueueState, stateOf } from '../model/queue-state.ts';
 import { Cancellations } from './cancellations.ts';
 import { Completions } from './completions.ts';
 import { JobLease, type LeaseContext } from './job-lease.ts';
 
-/** The pause after a call that the group has not answered. */
-export const RETRY_MS = 1_000;
 /** The minimum pause after a request that found no job, because the local estimate of group time may be ahead of the real group time. */
 const MIN_POLL_MS = 10;
 /** The longest sleep before a job is due, because group time can jump. */

@@ -1,8 +1,7 @@
-import type { Schema } from '../../backend/keyspace-client.ts';
 import { badOption } from '../../calls/option-checks.ts';
 import { warnOnce } from '../../calls/warnings.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
-import { Values } from '../../keys/values.ts';
+import { type Schema, Values } from '../../keys/values.ts';
 import type { Work } from './worker.ts';
 
 const STORED_FORM =

@@ -1,10 +1,9 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
 import { effectiveTerms, type JobExtras, NO_TERMS } from '@smalti/keyspace/wire';
-import type { Schema } from '../../backend/keyspace-client.ts';
 import { badOption, wholeNumber } from '../../calls/option-checks.ts';
 import { isFinal } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
-import type { Values } from '../../keys/values.ts';
+import type { Schema, Values } from '../../keys/values.ts';
 import { aborting, firstOf, Notifier } from '../../waiting/deadline.ts';
 import type { Shutdown } from '../../waiting/shutdown.ts';
 import { warnOfIneffective } from '../model/ineffective-options.ts';
@@ -13,6 +12,7 @@ import { MAX_COUNT } from '../model/job-options.ts';
 import {
   QUEUE_LIMITS,
   type QueueLimits,
+  RETRY_MS,
   sendUntilApplied,
   settingsCommands,
 } from '../model/queue-settings.ts';
@@ -21,7 +21,7 @@ import type { JobTracing } from '../model/tracing.ts';
 import { Job } from './job.ts';
 import type { JobLease } from './job-lease.ts';
 import { retryDelayMs } from './retry-delay.ts';
-import { RETRY_MS, type Taker } from './taker.ts';
+import type { Taker } from './taker.ts';
 import { withinTimeLimit } from './time-limit.ts';
 
 /** The options of a worker. If queue limits are given, the worker stores them in the group before it takes its first job. */

@@ -1,0 +1,20 @@
+import type { OptionNames } from '@smalti/core';
+import { badOption, readOptions, toNumber, wholeNumber } from '../calls/option-checks.ts';
+
+/** A rate: at most `limit` units in `windowMs` milliseconds. */
+export interface RateLimit {
+  readonly limit: number;
+  readonly windowMs: number;
+}
+
+const RATE_LIMIT_OPTIONS: OptionNames<RateLimit> = { limit: true, windowMs: true };
+export const MAX_UNITS = 2 ** 32 - 1;
+
+/** Checks a rate. @throws SmaltiError `BAD_OPTION` */
+export function rateLimitOf(where: string, given: RateLimit): RateLimit {
+  const read = readOptions(where, given, RATE_LIMIT_OPTIONS);
+  const limit = wholeNumber(where, 'limit', toNumber(where, 'limit', read.limit), 1);
+  if (limit > MAX_UNITS) throw badOption(where, 'limit', limit, `at most ${MAX_UNITS}`);
+  const windowMs = Math.ceil(toNumber(where, 'windowMs', read.windowMs));
+  return { limit, windowMs: wholeNumber(where, 'windowMs', windowMs, 1) };
+}
