@@ -47,9 +47,9 @@ export function checked(result: KvResult, where: string): KvResult {
       { outcome: 'not-applied' },
     );
   }
-  const isOther = isOfAnother(result);
-  const text = isOther ? 'the name is in use by another type of collection' : result.message;
-  const reason = isOther ? 'wrong-type' : 'refused';
+  const hasWrongType = isWrongType(result);
+  const text = hasWrongType ? 'the name is in use by another type of collection' : result.message;
+  const reason = hasWrongType ? 'wrong-type' : 'refused';
   throw new SmaltiError('REJECTED', `${where}: ${text}`, { outcome: 'not-applied', details: { reason } });
 }
 
@@ -87,7 +87,7 @@ export function throwIfFailed(
 }
 
 /** Returns true if the key holds a different type than the operation expects. */
-export function isOfAnother(result: KvResult): boolean {
+export function isWrongType(result: KvResult): boolean {
   return result.kind === 'error' && result.message.startsWith('WRONGTYPE');
 }
 
@@ -108,6 +108,6 @@ export function scoredOf(result: KvResult): readonly (KvScored | null)[] {
 }
 
 /** Parses the result of a query that answers with JSON. */
-export function jsonIn<T>(result: KvResult): T {
+export function parseJsonResult<T>(result: KvResult): T {
   return JSON.parse(textIn(result) ?? 'null');
 }

@@ -23,7 +23,7 @@ import { VALUE_OPTIONS, type ValueOptions } from '../keys/values.ts';
 import { ELECT_OPTIONS, type ElectOptions, elect, type Lead } from '../locks/elect.ts';
 import { Held } from '../locks/held.ts';
 import { Lock } from '../locks/lock.ts';
-import { type LockOptions, termsOf } from '../locks/lock-options.ts';
+import { type LockOptions, lockTermsOf } from '../locks/lock-options.ts';
 import { ProcessLocks } from '../locks/process-locks.ts';
 import type { RateLimit } from '../rate-limits/rate-limit.ts';
 import { RateLimiter } from '../rate-limits/rate-limiter.ts';
@@ -39,7 +39,7 @@ import { ReplicatedSet } from '../structures/replicated-set.ts';
 import { ReplicatedVec } from '../structures/replicated-vec.ts';
 import { Topic } from '../topics/topic.ts';
 import type { TransactionWork } from '../transaction/attempt.ts';
-import { made } from '../transaction/sources.ts';
+import { withSource } from '../transaction/sources.ts';
 import { type Transacted, type TransactionOptions, transact } from '../transaction/transact.ts';
 import { Shutdown } from '../waiting/shutdown.ts';
 import { runSchedule, schedule, schedules, unschedule } from './declared-schedules.ts';
@@ -85,7 +85,7 @@ export class Collections {
    * ```
    */
   map<V = unknown>(name: Name, options?: ValueOptions<V>): ReplicatedMap<V> {
-    return this.#made(
+    return this.#handle(
       'map',
       name,
       options,
@@ -108,7 +108,7 @@ export class Collections {
    * ```
    */
   cell<V = unknown>(name: Name, options?: ValueOptions<V>): ReplicatedCell<V> {
-    return this.#made(
+    return this.#handle(
       'cell',
       name,
       options,
@@ -129,7 +129,7 @@ export class Collections {
    * ```
    */
   once<V = unknown>(name: Name, options?: ValueOptions<V>): ReplicatedOnce<V> {
-    return this.#made(
+    return this.#handle(
       'once',
       name,
       options,
@@ -152,7 +152,7 @@ export class Collections {
    * ```
    */
   set<T = string>(name: Name, options?: ValueOptions<T>): ReplicatedSet<T> {
-    return this.#made(
+    return this.#handle(
       'set',
       name,
       options,
@@ -175,7 +175,7 @@ export class Collections {
    * ```
    */
   vec<V = unknown>(name: Name, options?: ValueOptions<V>): ReplicatedVec<V> {
-    return this.#made(
+    return this.#handle(
       'vec',
       name,
       options,
@@ -199,7 +199,7 @@ export class Collections {
    */
   priorityQueue<V = unknown>(name: Name, options?: QueueOptions<V>): ReplicatedPriorityQueue<V> {
     const make = (client: Backend, read: QueueOptions<V>) => new ReplicatedPriorityQueue(client, name, read);
-    return this.#made('priority queue', name, options, QUEUE_OPTIONS, make);
+    return this.#handle('priority queue', name, options, QUEUE_OPTIONS, make);
   }
 
   /**
@@ -218,7 +218,7 @@ export class Collections {
   queue<V = unknown, R = unknown>(name: Name, options?: WorkQueueOptions<V>): WorkQueue<V, R> {
     const make = (client: Backend, read: WorkQueueOptions<V>) =>
       new WorkQueue<V, R>(client, name, read, this.#workers);
-    return this.#made('queue', name, options, WORK_QUEUE_OPTIONS, make);
+    return this.#handle('queue', name, options, WORK_QUEUE_OPTIONS, make);
   }
 
   /** Yields the statistics of every queue that has jobs, settings or recent activity, in the order of their names. */
@@ -369,7 +369,7 @@ export class Collections {
    * ```
    */
   lock(name: Name, options: LockOptions = {}): Lock {
-    return new Lock(this.#locks, termsOf(name, options));
+    return new Lock(this.#locks, lockTermsOf(name, options));
   }
 
   /**
@@ -391,7 +391,7 @@ export class Collections {
    */
   async elect(name: Name, lead: Lead, options: ElectOptions = {}): Promise<void> {
     const { signal, ...terms } = readOptions('elect', options, ELECT_OPTIONS);
-    await elect(this.#locks, termsOf(name, terms), checkFunction('elect', 'the work', lead), signal);
+    await elect(this.#locks, lockTermsOf(name, terms), checkFunction('elect', 'the work', lead), signal);
   }
 
   /**
@@ -433,7 +433,7 @@ export class Collections {
     await this.#shutdown.close(timeoutMs);
   }
 
-  #made<C extends object, Options extends object>(
+  #handle<C extends object, Options extends object>(
     what: string,
     name: Name,
     options: Options | undefined,
@@ -442,7 +442,7 @@ export class Collections {
   ): C {
     const where = `${what} ${toText(toStored(name, `the name of a ${what}`))}`;
     const read = readOptions(where, options === undefined ? ({} as Options) : options, known);
-    return made(this.#client, where, (client) => make(client, read));
+    return withSource(this.#client, where, (client) => make(client, read));
   }
 }
 

@@ -11,7 +11,7 @@ import type {
 } from '../backend/state-view.ts';
 import type { CallOptions } from '../calls/call-options.ts';
 import { badOption } from '../calls/option-checks.ts';
-import { checked, isOfAnother } from '../calls/results.ts';
+import { checked, isWrongType } from '../calls/results.ts';
 import { aborting, firstOf, untilAnswered } from '../waiting/deadline.ts';
 import { type EventStream, eventIterator } from '../waiting/iterators.ts';
 import type { StoredKey } from './stored-key.ts';
@@ -233,7 +233,7 @@ async function wholeOf<State, Event>(
 
 /** Yields nothing if the key holds another type. */
 async function* checkedPages(pages: AsyncIterable<KvResult>, where: string): AsyncIterable<KvResult> {
-  for await (const page of pages) if (!isOfAnother(page)) yield checked(page, where);
+  for await (const page of pages) if (!isWrongType(page)) yield checked(page, where);
 }
 
 function decoder({ position }: Positioned, onError: WatchOptions['onError']): Decode {

@@ -27,14 +27,14 @@ const IGNORE_LOCK_MS = 10_000;
  */
 const LOCK_SLICE_MS = 100;
 
-interface LineState {
+interface SharedTurn {
   /** When a caller in this wait queue last committed, on the local clock. */
   committedAt: number;
   lock: { readonly claim: Claim; readonly sliceEnd: number; readonly until: number } | null;
 }
 
 interface Contention {
-  readonly lines: WaitQueues<null, LineState>;
+  readonly waitQueues: WaitQueues<null, SharedTurn>;
   /** The locks that are ignored, with the end of that time on the local clock. */
   readonly ignoredUntil: Map<string, number>;
   readonly waiters: Waiters;
@@ -44,7 +44,7 @@ const contentions = new WeakMap<Backend, Contention>();
 
 function contentionOf(client: Backend): Contention {
   const found = contentions.get(client) ?? {
-    lines: new WaitQueues<null, LineState>(() => ({ committedAt: 0, lock: null })),
+    waitQueues: new WaitQueues<null, SharedTurn>(() => ({ committedAt: 0, lock: null })),
     ignoredUntil: new Map<string, number>(),
     waiters: new Waiters(client),
   };
@@ -59,7 +59,7 @@ export class Turn {
   readonly #contention: Contention;
   readonly #maxTurnMs: number;
   #startedAt: number;
-  #place: Place<null, LineState> | null = null;
+  #place: Place<null, SharedTurn> | null = null;
   /** The default timeout does not count time spent in a wait queue that is making progress. An explicit `timeoutMs` counts that time. */
   readonly #excusesQueueing: boolean;
   /** When the caller began to queue; null while it is not queuing. */
@@ -86,7 +86,7 @@ export class Turn {
 
   /** Waits until the earlier callers of this process are done with the key of the condition. */
   async queueFor(condition: Condition): Promise<void> {
-    const place = this.#contention.lines.join(lockNameOf(condition), null);
+    const place = this.#contention.waitQueues.join(lockNameOf(condition), null);
     this.#place = place;
     this.#queuedAt = continuous(this.#client.clock).now();
     await place.untilFirst(this.deadline);
@@ -102,7 +102,9 @@ export class Turn {
     const names = conditions.map(lockNameOf);
     const locked = await Promise.all(names.map((name) => this.#isLocked(name)));
     return conditions[
-      names.findIndex((name, at) => locked[at] || (this.#place === null && this.#contention.lines.has(name)))
+      names.findIndex(
+        (name, at) => locked[at] || (this.#place === null && this.#contention.waitQueues.has(name)),
+      )
     ];
   }
 
@@ -121,17 +123,17 @@ export class Turn {
   /** Must be called when the write has finished, whether or not it has committed. */
   end(hasCommitted: boolean): void {
     if (hasCommitted && this.#place !== null)
-      this.#place.line.shared.committedAt = continuous(this.#client.clock).now();
+      this.#place.queue.shared.committedAt = continuous(this.#client.clock).now();
     this.#leave();
   }
 
   get #countsFrom(): number {
     if (this.#queuedAt === null || !this.#excusesQueueing) return this.#startedAt;
-    return this.#startedAt + Math.max(0, (this.#place?.line.shared.committedAt ?? 0) - this.#queuedAt);
+    return this.#startedAt + Math.max(0, (this.#place?.queue.shared.committedAt ?? 0) - this.#queuedAt);
   }
 
   get #hasLock(): boolean {
-    return this.#client.clock.now() < (this.#place?.line.shared.lock?.until ?? Number.NEGATIVE_INFINITY);
+    return this.#client.clock.now() < (this.#place?.queue.shared.lock?.until ?? Number.NEGATIVE_INFINITY);
   }
 
   #ignores(name: string): boolean {
@@ -151,9 +153,9 @@ export class Turn {
     const place = this.#place;
     const name = lockNameOf(condition);
     if (place === null || this.#ignores(name)) return;
-    if (this.#hasLock && place.line.shared.lock?.claim.terms.name === name) return;
+    if (this.#hasLock && place.queue.shared.lock?.claim.terms.name === name) return;
     // A wait queue holds at most one lock, so wait queues cannot deadlock.
-    unlock(place.line.shared);
+    unlock(place.queue.shared);
     const claim = new Claim(this.#client, {
       name,
       where: 'transaction',
@@ -180,13 +182,13 @@ export class Turn {
     if (granted === null) return;
     const { until } = granted;
     if (place !== this.#place) void claim.release();
-    else place.line.shared.lock = { claim, sliceEnd: clock.now() + LOCK_SLICE_MS, until };
+    else place.queue.shared.lock = { claim, sliceEnd: clock.now() + LOCK_SLICE_MS, until };
   }
 
   #leave(): void {
     const place = this.#place;
     if (place === null) return;
-    const { shared, size } = place.line;
+    const { shared, size } = place.queue;
     const isSliceOver = place.isFirst() && this.#client.clock.now() >= (shared.lock?.sliceEnd ?? 0);
     if (size === 1 || isSliceOver) unlock(shared);
     this.#eviction?.cancel();
@@ -195,9 +197,9 @@ export class Turn {
   }
 }
 
-function unlock(line: LineState): void {
-  void line.lock?.claim.release();
-  line.lock = null;
+function unlock(shared: SharedTurn): void {
+  void shared.lock?.claim.release();
+  shared.lock = null;
 }
 
 /** Long keys are cut off, and may then share a lock. */

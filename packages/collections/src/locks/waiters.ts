@@ -35,7 +35,7 @@ interface Registration {
 export class Waiters {
   readonly #client: Backend;
   readonly #track: (command: Promise<unknown>) => void;
-  readonly #lines = new WaitQueues<Waiter, Registration>(() => ({ mayExist: false, known: null }));
+  readonly #waitQueues = new WaitQueues<Waiter, Registration>(() => ({ mayExist: false, known: null }));
   #id: string | null = null;
 
   /** @param track receives the commands that are sent without being awaited. The promises of those commands never reject. */
@@ -46,7 +46,7 @@ export class Waiters {
 
   /** Returns true if a caller in this process waits for the lock. */
   has(name: string): boolean {
-    return this.#lines.has(name);
+    return this.#waitQueues.has(name);
   }
 
   /** Resolves when the claim has a permit. If the call fails, any permit that may have been granted is released. */
@@ -54,11 +54,11 @@ export class Waiters {
     const { name, permits } = claim.terms;
     const waiter: Waiter = { arrivedAt: this.#client.clock.now(), since: null };
     this.#sinceOf(waiter);
-    const place = this.#lines.join(name, waiter);
+    const place = this.#waitQueues.join(name, waiter);
     let isGranted = false;
     try {
       // The callers of a semaphore need not wait for each other's round trips while permits may be free.
-      const mayAskNow = !place.isFirst() && place.line.size <= permits && place.line.shared.known === null;
+      const mayAskNow = !place.isFirst() && place.queue.size <= permits && place.queue.shared.known === null;
       const early = mayAskNow ? await claim.ask(NOT_WAITING, deadline.call) : null;
       const permit =
         early !== null && 'token' in early ? early : await this.#askInTurn(claim, waiter, place, deadline);
@@ -76,7 +76,7 @@ export class Waiters {
     deadline: Deadline,
   ): Promise<Permit> {
     const { clock } = this.#client;
-    const registration = place.line.shared;
+    const registration = place.queue.shared;
     if (!place.isFirst()) await place.untilFirst(deadline);
     let askAt = registration.known?.since === waiter.since ? registration.known.refreshAt : 0;
     for (;;) {
@@ -140,11 +140,11 @@ export class Waiters {
    * registration is removed too, because it would delay other processes.
    */
   #leave(claim: Claim, place: Place<Waiter, Registration>, isGranted: boolean): void {
-    const { line } = place;
-    const isStale = isGranted ? line.size === 1 : place.isFirst();
+    const { queue } = place;
+    const isStale = isGranted ? queue.size === 1 : place.isFirst();
     place.leave();
-    if (isStale && line.shared.mayExist) {
-      Object.assign(line.shared, { mayExist: false, known: null });
+    if (isStale && queue.shared.mayExist) {
+      Object.assign(queue.shared, { mayExist: false, known: null });
       const command = {
         op: 'abandon',
         name: claim.terms.name,

@@ -14,7 +14,11 @@ export interface Source {
 const SOURCE = Symbol('source');
 
 /** Makes a collection that can take part in transactions. */
-export function made<C extends object>(client: Backend, where: string, make: (client: Backend) => C): C {
+export function withSource<C extends object>(
+  client: Backend,
+  where: string,
+  make: (client: Backend) => C,
+): C {
   return Object.defineProperty(make(client), SOURCE, { value: { client, where, make }, configurable: true });
 }
 

@@ -22,7 +22,7 @@ export class WaitQueue<Value, Shared> {
     this.size++;
     const isFirst = (): boolean => this.#first === link;
     return {
-      line: this,
+      queue: this,
       isFirst,
       next: () => link.after?.value,
       leave: () => this.#remove(link),
@@ -60,7 +60,7 @@ interface Link<Value> {
 
 /** A caller's place in a wait queue. The caller must eventually call `leave`. */
 export interface Place<Value, Shared> {
-  readonly line: WaitQueue<Value, Shared>;
+  readonly queue: WaitQueue<Value, Shared>;
   isFirst(): boolean;
   /** Returns the value of the next caller in the queue. */
   next(): Value | undefined;
@@ -72,7 +72,7 @@ export interface Place<Value, Shared> {
 
 /** Wait queues by name. An empty queue takes no memory. */
 export class WaitQueues<Value, Shared> {
-  readonly #lines = new Map<string, WaitQueue<Value, Shared>>();
+  readonly #waitQueues = new Map<string, WaitQueue<Value, Shared>>();
   readonly #makeShared: () => Shared;
 
   constructor(makeShared: () => Shared) {
@@ -80,14 +80,14 @@ export class WaitQueues<Value, Shared> {
   }
 
   has(name: string): boolean {
-    return this.#lines.has(name);
+    return this.#waitQueues.has(name);
   }
 
   join(name: string, value: Value): Place<Value, Shared> {
-    const line =
-      this.#lines.get(name) ??
-      new WaitQueue<Value, Shared>(this.#makeShared(), () => void this.#lines.delete(name));
-    this.#lines.set(name, line);
-    return line.join(value);
+    const queue =
+      this.#waitQueues.get(name) ??
+      new WaitQueue<Value, Shared>(this.#makeShared(), () => void this.#waitQueues.delete(name));
+    this.#waitQueues.set(name, queue);
+    return queue.join(value);
   }
 }

@@ -820,7 +820,7 @@ export const BUGS: readonly Bug[] = [
     'leaving-waiter-stays': {
       what: 'A process that stops waiting for a lock stays registered',
       file: LOCAL_WAITERS,
-      find: 'if (isStale && line.shared.mayExist) {',
+      find: 'if (isStale && queue.shared.mayExist) {',
       replace: 'if (false) {',
       symptom: /^nothing-is-left:.* a waiter for/,
     },

@@ -2,7 +2,7 @@ import type { QueueCounters, QueueView } from '@smalti/keyspace/wire';
 import { dateOf } from '../../backend/keyspace-client.ts';
 import type { Backend } from '../../backend/state-view.ts';
 import type { ReadOptions } from '../../calls/call-options.ts';
-import { jsonIn } from '../../calls/results.ts';
+import { parseJsonResult } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
 import { StoredKey } from '../../keys/stored-key.ts';
 import type { RateLimit } from '../../rate-limits/rate-limit.ts';
@@ -79,7 +79,7 @@ export async function* queueViews(
 ): AsyncIterable<QueueView> {
   const at = new StoredKey(client, 'list of', scheduled ? 'schedules' : 'queues');
   for (let after: string | null = null; ; ) {
-    const page: readonly QueueView[] = jsonIn(
+    const page: readonly QueueView[] = parseJsonResult(
       (await at.query({ op: 'queues', after, scheduled }, options)).result,
     );
     yield* page;

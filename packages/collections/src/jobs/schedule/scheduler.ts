@@ -7,7 +7,7 @@ import {
   type ScheduleView,
 } from '@smalti/keyspace/wire';
 import { viewOf } from '../../backend/local-view.ts';
-import { jsonIn, throwIfFailed } from '../../calls/results.ts';
+import { parseJsonResult, throwIfFailed } from '../../calls/results.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import { aborting, firstOf } from '../../waiting/deadline.ts';
 import { sendUntilApplied } from '../model/queue-settings.ts';
@@ -86,7 +86,9 @@ export class Scheduler {
   }
 
   async #send(build: () => KvPlainCommand, signal: AbortSignal): Promise<ScheduleView> {
-    const view = jsonIn<ScheduleView>(await sendUntilApplied(this.#at, build, 'store the schedule', signal));
+    const view = parseJsonResult<ScheduleView>(
+      await sendUntilApplied(this.#at, build, 'store the schedule', signal),
+    );
     this.#warnings.answered(view);
     return view;
   }
@@ -161,6 +163,6 @@ export class Scheduler {
 }
 
 function newer(view: ScheduleView, observed: KvResult | undefined): ScheduleView {
-  const other = observed === undefined ? view : jsonIn<ScheduleView>(observed);
+  const other = observed === undefined ? view : parseJsonResult<ScheduleView>(observed);
   return other.time >= view.time ? other : view;
 }

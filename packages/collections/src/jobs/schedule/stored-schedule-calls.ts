@@ -10,7 +10,7 @@ import {
 } from '@smalti/keyspace/wire';
 import { CALL_OPTIONS, type CallOptions, callOf, type ReadOptions } from '../../calls/call-options.ts';
 import { badOption, checkIterable, listOf, readOptions } from '../../calls/option-checks.ts';
-import { type Changed, jsonIn, textIn, valuesOf } from '../../calls/results.ts';
+import { type Changed, parseJsonResult, textIn, valuesOf } from '../../calls/results.ts';
 import { type Name, toStored, toText } from '../../calls/stored-text.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import type { Values } from '../../keys/values.ts';
@@ -202,7 +202,7 @@ async function readPage<V>(
   if (!hasCronVersion(at.client)) await demandVersion(at, 'a stored schedule', callOf(options));
   const { result } = await at.query({ op: 'storedschedules', name: at.key, from, count }, options);
   const [json = result, payloads = result] = result.kind === 'results' ? result.results : [];
-  const page = jsonIn<StoredSchedulePage>(json);
+  const page = parseJsonResult<StoredSchedulePage>(json);
   const infos = page.schedules.map((record, place) => ({
     id: toText(record.id),
     ...stateOf(at.client, { ...record, next: nextOccurrenceOf(record, page) }),

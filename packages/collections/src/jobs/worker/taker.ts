@@ -42,7 +42,7 @@ export class Taker {
   readonly terms: JobTerms;
   readonly completions: Completions;
   readonly #leaseContext: LeaseContext;
-  readonly #lines = new WaitQueues<null, null>(() => null);
+  readonly #waitQueues = new WaitQueues<null, null>(() => null);
   /** Fires when a job is expected, or the observation was replaced. */
   readonly #stirred = new Notifier();
   #isJobExpected = false;
@@ -125,7 +125,7 @@ export class Taker {
       if (leases.length > 0) return leases;
     }
     // Only the caller that has waited longest sends requests.
-    const place = this.#lines.join('', null);
+    const place = this.#waitQueues.join('', null);
     try {
       await place.untilFirst(deadline);
       return await this.following(async () => {
