@@ -32,78 +32,22 @@ export {
   textOf,
 } from '@smalti/keyspace';
 export type { KeyspaceClient, TopicListener, TopicPort } from './backend/keyspace-client.ts';
-export type { Mirror, MirrorOptions } from './backend/state-view.ts';
-export type { CallOptions, ReadConsistency, ReadOptions } from './calls/call-options.ts';
-export type { Changed, Condition, Exchanged, Placed, Seen } from './calls/results.ts';
-export type { Name } from './calls/stored-text.ts';
-export { type CloseOptions, Collections } from './facade/collections.ts';
-export { type JobError, UnrecoverableError } from './jobs/model/job-error.ts';
-export type { FailedAttempt, JobInfo, JobState, JobStatus } from './jobs/model/job-info.ts';
-export type {
-  Backoff,
-  JobKey,
-  JobOptions,
-  ProducerOptions,
-  PutOptions,
-  WorkQueueOptions,
-} from './jobs/model/job-options.ts';
-export type { PutAllResult, PutResult } from './jobs/model/put.ts';
-export type {
-  DeadJobRetention,
-  PauseOptions,
-  QueueLimits,
-  QueueSettings,
-} from './jobs/model/queue-settings.ts';
-export type { QueueStats } from './jobs/model/queue-stats.ts';
-export type { ResultOptions } from './jobs/model/result-waiters.ts';
-export type { JobTelemetry, TraceContext } from './jobs/model/tracing.ts';
-export type { CancelOptions, Drained, JobReference } from './jobs/queue/control.ts';
-export { type DeadJob, DeadJobs } from './jobs/queue/dead-jobs.ts';
-export type { JobEvent, JobEventOptions, JobEventsLagged } from './jobs/queue/events.ts';
+export type { Placed } from './calls/results.ts';
+export { Collections } from './facade/collections.ts';
+export { UnrecoverableError } from './jobs/model/job-error.ts';
+export { DeadJobs } from './jobs/queue/dead-jobs.ts';
 export { WorkQueue } from './jobs/queue/work-queue.ts';
-export type {
-  RecentRun,
-  RunningSchedule,
-  ScheduledRun,
-  ScheduleInfo,
-  ScheduleOptions,
-  SetScheduleOptions,
-  StoredScheduleEntry,
-  StoredScheduleInfo,
-  StoredScheduleOptions,
-} from './jobs/schedule/schedule-types.ts';
 export { StoredSchedules } from './jobs/schedule/stored-schedules.ts';
-export { type DoneOptions, Job, type RetryOptions } from './jobs/worker/job.ts';
-export type { Work, WorkOptions } from './jobs/worker/worker.ts';
+export { Job } from './jobs/worker/job.ts';
 export { cborCodec } from './keys/cbor-codec.ts';
-export type { Schema, ValueOptions } from './keys/values.ts';
-export type { Cleared, Lagged, Positioned, WatchOptions } from './keys/watch.ts';
-export type { ElectOptions, Lead } from './locks/elect.ts';
 export { Held } from './locks/held.ts';
-export { type Holder, Lock } from './locks/lock.ts';
-export type { LockOptions } from './locks/lock-options.ts';
-export type { RateLimit } from './rate-limits/rate-limit.ts';
-export {
-  type ConsumeOptions,
-  type RateLimitDecision,
-  RateLimiter,
-  type RateLimitState,
-  type RefundOptions,
-} from './rate-limits/rate-limiter.ts';
-export { type CellChange, type CellOptions, ReplicatedCell } from './structures/replicated-cell.ts';
-export { type EntryOptions, type MapChange, ReplicatedMap } from './structures/replicated-map.ts';
+export { Lock } from './locks/lock.ts';
+export { RateLimiter } from './rate-limits/rate-limiter.ts';
+export { ReplicatedCell } from './structures/replicated-cell.ts';
+export { ReplicatedMap } from './structures/replicated-map.ts';
 export { ReplicatedOnce } from './structures/replicated-once.ts';
-export {
-  type QueueChange,
-  type QueueEntry,
-  type QueueOptions,
-  ReplicatedPriorityQueue,
-} from './structures/replicated-priority-queue.ts';
-export { ReplicatedSet, type SetChange } from './structures/replicated-set.ts';
-export { ReplicatedVec, type Taken, type VecChange } from './structures/replicated-vec.ts';
-export type { IncrementOptions, ReplaceOptions, Updated, Updater } from './structures/single-value.ts';
-export { type SubscribeOptions, Topic, type TopicEvent, type TopicSubscription } from './topics/topic.ts';
-export type { Transaction, TransactionWork } from './transaction/attempt.ts';
-export type { InTransaction } from './transaction/in-transaction.ts';
-export type { Transacted, TransactionOptions } from './transaction/transact.ts';
-export type { EventStream } from './waiting/iterators.ts';
+export { ReplicatedPriorityQueue } from './structures/replicated-priority-queue.ts';
+export { ReplicatedSet } from './structures/replicated-set.ts';
+export { ReplicatedVec } from './structures/replicated-vec.ts';
+export { Topic } from './topics/topic.ts';
+export type * from './types.ts';

@@ -164,4 +164,6 @@ export const pastPorts: readonly string[] = [
 export const style = {
   /** Names of files and folders under src, without extensions. */
   name: /^[a-z0-9]+(-[a-z0-9]+)*$/,
+  /** The only star export that an `index.ts` may have. Its target names the types of the typed API for three packages. */
+  sharedExports: /^export type \* from '(\.\/types\.ts|@smalti\/collections\/types)';$/,
 } as const;

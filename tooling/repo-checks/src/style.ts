@@ -19,10 +19,8 @@ export function checkIndexes(repository: Repository): Violation[] {
   return sources(repository)
     .filter(({ path }) => path.endsWith('/index.ts') && !path.startsWith('tooling/'))
     .flatMap((file) =>
-      parse(file).notReExports.map((line) => ({
-        path: file.path,
-        line,
-        message: 'an index.ts only re-exports, by name',
-      })),
+      parse(file)
+        .notReExports.filter((line) => !style.sharedExports.test(file.text.split('\n')[line - 1] ?? ''))
+        .map((line) => ({ path: file.path, line, message: 'an index.ts only re-exports, by name' })),
     );
 }

@@ -133,8 +133,10 @@ function readModule(path: string): Module {
   const forward = (module: string, isType: boolean): void => {
     if (!isPath(module)) forwarded.push(module);
     else
-      for (const [name, source] of readModule(module).exported)
-        exported.set(name, isType ? { ...source, isType } : source);
+      for (const [name, source] of readModule(module).exported) {
+        // An export by name hides that of a star, as it does for the compiler.
+        if (!exported.has(name)) exported.set(name, isType ? { ...source, isType } : source);
+      }
   };
 
   for (const statement of program.body) {
