@@ -46,6 +46,12 @@ export {
 } from './types/jobs/job-record.ts';
 export { jobsKey, type QueuePart, queueKey, SCHEDULE_QUEUE_PREFIX } from './types/jobs/queue-keys.ts';
 export {
+  DEFAULT_QUEUE_LIMITS,
+  type QueueLimitsView,
+  queueLimitsView,
+  type Rate,
+} from './types/jobs/queue-settings.ts';
+export {
   JOB_STATES,
   type JobEventPage,
   type JobEventView,

@@ -1,3 +1,4 @@
+import { DEFAULT_QUEUE_LIMITS, type QueueLimitsView } from '@smalti/keyspace/wire';
 import type {
   Excerpt,
   JobListing,
@@ -7,7 +8,6 @@ import type {
   LockListing,
   QueueListing,
   QueueSummary,
-  Rate,
   RunSummary,
   ScheduleFacts,
   ScheduleListing,
@@ -115,27 +115,25 @@ function workersOf({ workers, mayHaveMoreWorkers }: QueueSummary): string {
 }
 
 /** Returns a line with the limits that are set, under the names of their options. */
-function showLimits({
-  queueConcurrency,
-  rateLimit,
-  keyConcurrency,
-  keyRateLimit,
-  keepDead,
-}: QueueSummary): string {
-  const rate = ({ limit, windowMs }: Rate): string => `${limit} in ${exactTime(windowMs)}`;
-  const { maxJobs = null, maxAgeMs = null } = keepDead ?? {};
+function showLimits(queue: QueueLimitsView): string {
+  const { queueConcurrency, ...others } = DEFAULT_QUEUE_LIMITS;
+  // The line starts with `queueConcurrency`, unlike the JSON.
+  const limits = Object.entries({ queueConcurrency, ...others }).flatMap(([name, initial]) => {
+    const value = queue[name as keyof QueueLimitsView];
+    return value == null || value === initial ? [] : [`${name} ${showLimit(value)}`];
+  });
+  return limits.length === 0 ? '' : `limits: ${limits.join(', ')}\n`;
+}
+
+function showLimit(value: NonNullable<QueueLimitsView[keyof QueueLimitsView]>): string {
+  if (typeof value !== 'object') return String(value);
+  if ('windowMs' in value) return `${value.limit} in ${exactTime(value.windowMs)}`;
+  const { maxJobs, maxAgeMs } = value;
   const retention = [
     maxJobs !== null && jobCount(maxJobs),
     maxAgeMs !== null && `for ${exactTime(maxAgeMs)}`,
   ];
-  const limits = [
-    queueConcurrency && `queueConcurrency ${queueConcurrency}`,
-    rateLimit && `rateLimit ${rate(rateLimit)}`,
-    keyConcurrency !== 1 && `keyConcurrency ${keyConcurrency}`,
-    keyRateLimit && `keyRateLimit ${rate(keyRateLimit)}`,
-    keepDead && `keepDead ${retention.filter(Boolean).join(' ')}`,
-  ].filter(Boolean);
-  return limits.length === 0 ? '' : `limits: ${limits.join(', ')}\n`;
+  return retention.filter(Boolean).join(' ');
 }
 
 function showJobs({ jobs, queue }: JobListing, state: string): string {

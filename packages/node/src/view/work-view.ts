@@ -1,6 +1,10 @@
 /** The responses of `/queues`, `/jobs`, `/schedules`, `/stored-schedules` and `/locks`.
  * Optional fields are absent on nodes of release 0.3.0. Times are calendar time, in milliseconds since 1970. Texts come from users. */
 
+import type { QueueLimitsView } from '@smalti/keyspace/wire';
+
+export type { QueueLimitsView, Rate } from '@smalti/keyspace/wire';
+
 export type JobState = 'waiting' | 'delayed' | 'running' | 'dead' | 'completed' | 'cancelled';
 
 /** The fields that all listings share. */
@@ -21,12 +25,7 @@ export interface Named {
   readonly encodedName: string;
 }
 
-export interface Rate {
-  readonly limit: number;
-  readonly windowMs: number;
-}
-
-export interface QueueSummary extends Named {
+export interface QueueSummary extends Named, QueueLimitsView {
   readonly waiting: number;
   readonly delayed: number;
   readonly running: number;
@@ -39,12 +38,6 @@ export interface QueueSummary extends Named {
   readonly paused: boolean;
   /** The end of a timed pause. */
   readonly pausedUntil?: number | null;
-  readonly rateLimit: { readonly limit: number; readonly windowMs: number } | null;
-  readonly keyConcurrency: number;
-  readonly queueConcurrency?: number | null;
-  readonly keyRateLimit?: Rate | null;
-  /** The limits on dead jobs; null if all are retained. */
-  readonly keepDead?: { readonly maxAgeMs: number | null; readonly maxJobs: number | null } | null;
   /** The number of stored schedules that feed the queue. */
   readonly schedules?: number;
   /** The running `work()` calls in the whole cluster; null if the number is unknown. */

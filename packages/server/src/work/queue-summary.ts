@@ -1,6 +1,6 @@
-import type { QueueView } from '@smalti/keyspace/wire';
+import { type QueueView, queueLimitsView } from '@smalti/keyspace/wire';
 import { type ClusterWorkers, percentEncoded, storedText } from '@smalti/node/internal';
-import type { Named, QueueSummary, Rate } from '@smalti/node/view';
+import type { Named, QueueSummary } from '@smalti/node/view';
 
 /**
  * Describes a queue.
@@ -9,8 +9,6 @@ import type { Named, QueueSummary, Rate } from '@smalti/node/view';
  */
 export function queueSummary(view: QueueView, leadMs: number, workers: ClusterWorkers | null): QueueSummary {
   const { name, waiting, delayed, running, dead, oldestWaitingAt, bytes, settings } = view;
-  const maxAgeMs = settings.deadMaxAgeMs || null;
-  const maxJobs = settings.deadMaxJobs === -1 ? null : (settings.deadMaxJobs ?? null);
   return {
     ...named(name),
     waiting,
@@ -22,11 +20,7 @@ export function queueSummary(view: QueueView, leadMs: number, workers: ClusterWo
     totals: view.counters,
     paused: settings.isPaused,
     pausedUntil: settings.pausedUntil ? settings.pausedUntil - leadMs : null,
-    rateLimit: rateOf(settings.rateLimit, settings.rateWindowMs),
-    keyConcurrency: settings.keyConcurrency,
-    queueConcurrency: settings.queueConcurrency || null,
-    keyRateLimit: rateOf(settings.keyRateLimit, settings.keyRateWindowMs),
-    keepDead: maxAgeMs === null && maxJobs === null ? null : { maxAgeMs, maxJobs },
+    ...queueLimitsView(settings),
     schedules: view.schedules ?? 0,
     workers: workers?.counts.get(name) ?? null,
     mayHaveMoreWorkers: workers === null || workers.unreported.length > 0,
@@ -35,8 +29,4 @@ export function queueSummary(view: QueueView, leadMs: number, workers: ClusterWo
 
 export function named(stored: string): Named {
   return { name: storedText(stored), encodedName: percentEncoded(stored) };
-}
-
-function rateOf(limit = 0, windowMs = 0): Rate | null {
-  return limit === 0 ? null : { limit, windowMs };
 }

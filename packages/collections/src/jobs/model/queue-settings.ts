@@ -23,6 +23,15 @@ export interface QueueLimits {
   readonly keepDead?: DeadJobRetention | false;
 }
 
+/** The limits as `stats()` returns them. An optional limit is absent while it is not set. */
+export interface QueueLimitStats {
+  readonly rateLimit: RateLimit | null;
+  readonly keyConcurrency: number;
+  readonly queueConcurrency?: number;
+  readonly keyRateLimit?: RateLimit;
+  readonly keepDead?: DeadJobRetention;
+}
+
 /** How long dead jobs are retained, and how many. A limit that is left out does not apply. */
 export interface DeadJobRetention {
   readonly maxAgeMs?: number;
@@ -51,6 +60,7 @@ export interface QueueSettings extends QueueLimits {
 
 type Configure = Extract<KvPlainCommand, { readonly op: 'configure' }>;
 type SetLimits = Extract<KvPlainCommand, { readonly op: 'setlimits' }>;
+type SettingsCommand = Configure | SetLimits;
 
 /** @throws SmaltiError `BAD_OPTION` */
 export function configureCommand(
@@ -88,8 +98,8 @@ function setLimitsCommand(at: StoredKey, limits: QueueLimits, pauseMs: number | 
  *
  * @throws SmaltiError `BAD_OPTION`
  */
-export function settingsCommands(at: StoredKey, settings: QueueSettings): readonly (Configure | SetLimits)[] {
-  const setsAny = ({ op, name, ...fields }: Configure | SetLimits) =>
+export function settingsCommands(at: StoredKey, settings: QueueSettings): readonly SettingsCommand[] {
+  const setsAny = ({ op, name, ...fields }: SettingsCommand) =>
     Object.values(fields).some((each) => each !== null);
   return [setLimitsCommand(at, settings), configureCommand(at, settings)].filter(setsAny);
 }
@@ -130,7 +140,7 @@ function retentionOf(at: StoredKey, given: DeadJobRetention | false): SetLimits[
 /** Sends the commands one after another. Without any, it changes nothing. */
 export async function configure(
   at: StoredKey,
-  commands: readonly (Configure | SetLimits)[],
+  commands: readonly SettingsCommand[],
   options: CallOptions,
 ): Promise<Changed> {
   let [index, changed] = [0, false];

@@ -1,15 +1,19 @@
-import type { QueueCounters, QueueView } from '@smalti/keyspace/wire';
+import {
+  type QueueCounters,
+  type QueueLimitsView,
+  type QueueView,
+  queueLimitsView,
+} from '@smalti/keyspace/wire';
 import { dateOf } from '../../backend/keyspace-client.ts';
 import type { Backend } from '../../backend/state-view.ts';
 import type { ReadOptions } from '../../calls/call-options.ts';
 import { parseJsonResult } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
 import { StoredKey } from '../../keys/stored-key.ts';
-import type { RateLimit } from '../../rate-limits/rate-limit.ts';
-import type { DeadJobRetention } from './queue-settings.ts';
+import type { QueueLimitStats } from './queue-settings.ts';
 
 /** The numbers of a queue's jobs in each state, and its settings. */
-export interface QueueStats {
+export interface QueueStats extends QueueLimitStats {
   readonly name: string;
   /** The number of jobs that are due, including those that wait for another job, and those whose lease has expired. */
   readonly waiting: number;
@@ -24,34 +28,18 @@ export interface QueueStats {
    */
   readonly totals: QueueCounters;
   readonly paused: boolean;
-  readonly rateLimit: RateLimit | null;
-  readonly keyConcurrency: number;
   /** The number of stored schedules that feed the queue. It is absent if there is none. */
   readonly schedules?: number;
-  /** The end of a pause that was set with `forMs`. This field and the following ones are absent while they are not set. */
+  /** The end of a pause that was set with `forMs`. It is absent at other times. */
   readonly pausedUntil?: Date;
-  readonly queueConcurrency?: number;
-  readonly keyRateLimit?: RateLimit;
-  readonly keepDead?: DeadJobRetention;
 }
 
 export function statsOf(
   client: Backend,
   { name, waiting, delayed, running, dead, oldestWaitingAt, counters, settings, schedules }: QueueView,
 ): QueueStats {
-  const { isPaused, rateLimit, rateWindowMs, keyConcurrency } = settings;
-  const {
-    pausedUntil,
-    queueConcurrency,
-    keyRateLimit,
-    keyRateWindowMs = 0,
-    deadMaxAgeMs,
-    deadMaxJobs = -1,
-  } = settings;
-  const keepDead = {
-    ...(deadMaxAgeMs ? { maxAgeMs: deadMaxAgeMs } : {}),
-    ...(deadMaxJobs >= 0 ? { maxJobs: deadMaxJobs } : {}),
-  };
+  const { isPaused, pausedUntil } = settings;
+  const { rateLimit, keyConcurrency, ...optional } = queueLimitsView(settings);
   return {
     name: toText(name),
     waiting,
@@ -61,14 +49,17 @@ export function statsOf(
     oldestWaitingAt: oldestWaitingAt === null ? null : dateOf(client, oldestWaitingAt),
     totals: counters,
     paused: isPaused,
-    rateLimit: rateLimit === 0 ? null : { limit: rateLimit, windowMs: rateWindowMs },
+    rateLimit,
     keyConcurrency,
     ...(schedules === undefined ? {} : { schedules }),
     ...(pausedUntil ? { pausedUntil: dateOf(client, pausedUntil) } : {}),
-    ...(queueConcurrency ? { queueConcurrency } : {}),
-    ...(keyRateLimit ? { keyRateLimit: { limit: keyRateLimit, windowMs: keyRateWindowMs } } : {}),
-    ...(Object.keys(keepDead).length > 0 ? { keepDead } : {}),
+    ...withoutNulls(optional),
   };
+}
+
+/** Drops the properties that are null, at any depth. The result's type demands a field in `QueueLimitStats` for every limit. */
+function withoutNulls(limits: object): Partial<Pick<QueueLimitStats, keyof QueueLimitsView>> {
+  return JSON.parse(JSON.stringify(limits, (_, value) => value ?? undefined));
 }
 
 /** Yields all queues, or those that a schedule feeds, in the order of their names. */

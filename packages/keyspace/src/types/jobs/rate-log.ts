@@ -1,8 +1,8 @@
 import { expiryIn, expiryText } from '../../storage/entries/number-text.ts';
 import { kept } from '../sorted-sets/member.ts';
 import { PackedReader, packedText } from './packed-text.ts';
+import type { QueueSettings } from './queue-settings.ts';
 import type { StoredPart } from './stored-part.ts';
-import type { QueueSettings } from './views.ts';
 
 /**
  * The maximum number of outdated rate log items that one charge against the rate limit removes. A charge adds at most one item, so

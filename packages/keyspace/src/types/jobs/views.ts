@@ -4,6 +4,7 @@ import type { ScheduleRecord } from '../schedules/views.ts';
  * Only the occurrences of schedules are dates, in calendar time. */
 
 import type { FailedAttemptView } from './job-notes.ts';
+import type { QueueSettings } from './queue-settings.ts';
 
 /**
  * `waiting` includes jobs that wait for another job, and jobs whose lease has expired. Only jobs with `keepResultMs` are retained as `completed` or
@@ -57,27 +58,6 @@ export interface JobEventPage {
   /** When the queue first recorded events at state machine version 5. It is absent or different after the queue was deleted. */
   readonly since?: number | undefined;
   readonly events: readonly JobEventView[];
-}
-
-export interface QueueSettings {
-  readonly isPaused: boolean;
-  readonly recordsEvents: boolean;
-  /** How many jobs of one key may be ready or running at a time. */
-  readonly keyConcurrency: number;
-  /** At most this many jobs start in any `rateWindowMs`. 0 means no limit. */
-  readonly rateLimit: number;
-  readonly rateWindowMs: number;
-  /** At most this many jobs run at a time. 0 means no limit. A node of release 0.3.0 omits this field and the following ones. */
-  readonly queueConcurrency?: number;
-  /** At most this many jobs of one key start in any `keyRateWindowMs`. 0 means no limit. */
-  readonly keyRateLimit?: number;
-  readonly keyRateWindowMs?: number;
-  /** A dead job is removed at this age. 0 means never. */
-  readonly deadMaxAgeMs?: number;
-  /** Only this many of the newest dead jobs are retained. -1 means all. */
-  readonly deadMaxJobs?: number;
-  /** The end of a timed pause; 0 if there is none, or if the queue is paused until it is resumed. */
-  readonly pausedUntil?: number;
 }
 
 /** How many attempts have ended in each way. A job's last failure counts as both `failed` and `dead`. */

@@ -1,5 +1,5 @@
 /** The address of a queue's page, and the texts that describe a queue on several pages. */
-import type { QueueSummary, Rate } from '@smalti/node/view';
+import type { QueueLimitsView, QueueSummary, Rate } from '@smalti/node/view';
 import { bytes, count, counted, dateTime, duration, exactDuration, relative } from './figures.ts';
 
 /** Returns the address of a queue's page. @param selection a state, or the id of a job. */
@@ -17,11 +17,26 @@ export function workersOf({ workers, mayHaveMoreWorkers }: QueueSummary): string
   return workers == null ? 'unknown' : `${mayHaveMoreWorkers ? 'at least ' : ''}${count(workers)}`;
 }
 
-export function factsOf(queue: QueueSummary, now: number): string[] {
-  const { oldestWaitingAt, pausedUntil, queueConcurrency, rateLimit, keyConcurrency, keyRateLimit } = queue;
-  const { maxJobs = null, maxAgeMs = null } = queue.keepDead ?? {};
+/** Describes each limit that is set. The type demands an entry for every limit. */
+function limitFacts(limits: QueueLimitsView): Record<keyof QueueLimitsView, unknown> {
+  const { queueConcurrency, rateLimit, keyConcurrency, keyRateLimit } = limits;
+  const { maxJobs = null, maxAgeMs = null } = limits.keepDead ?? {};
   const rate = ({ limit, windowMs }: Rate): string =>
     `at most ${counted(limit, 'job')} in ${exactDuration(windowMs)}`;
+  return {
+    queueConcurrency: queueConcurrency && `at most ${counted(queueConcurrency, 'job')} at a time`,
+    rateLimit: rateLimit && rate(rateLimit),
+    keyConcurrency: keyConcurrency !== 1 && `${count(keyConcurrency)} jobs at a time for each key`,
+    keyRateLimit: keyRateLimit && `${rate(keyRateLimit)} for each key`,
+    keepDead: [
+      maxJobs !== null && `keeps at most ${counted(maxJobs, 'dead job')}`,
+      maxAgeMs !== null && `keeps dead jobs for ${exactDuration(maxAgeMs)}`,
+    ],
+  };
+}
+
+export function factsOf(queue: QueueSummary, now: number): string[] {
+  const { oldestWaitingAt, pausedUntil } = queue;
   return [
     oldestWaitingAt === null
       ? 'No job is waiting'
@@ -29,11 +44,6 @@ export function factsOf(queue: QueueSummary, now: number): string[] {
     pausedUntil && `paused until ${dateTime(pausedUntil)}`,
     `workers: ${workersOf(queue)}`,
     `${bytes(queue.bytes)} of memory`,
-    queueConcurrency && `at most ${counted(queueConcurrency, 'job')} at a time`,
-    rateLimit && rate(rateLimit),
-    keyConcurrency !== 1 && `${count(keyConcurrency)} jobs at a time for each key`,
-    keyRateLimit && `${rate(keyRateLimit)} for each key`,
-    maxJobs !== null && `keeps at most ${counted(maxJobs, 'dead job')}`,
-    maxAgeMs !== null && `keeps dead jobs for ${exactDuration(maxAgeMs)}`,
+    ...Object.values(limitFacts(queue)).flat(),
   ].filter((fact) => typeof fact === 'string');
 }
