@@ -9,7 +9,7 @@ import type { PutResult } from '../jobs/model/put.ts';
 import { queueViews } from '../jobs/model/queue-stats.ts';
 import { WorkQueue } from '../jobs/queue/work-queue.ts';
 import type { ScheduleCall } from '../jobs/schedule/run-declared.ts';
-import { stateOf } from '../jobs/schedule/schedule-state.ts';
+import { scheduleStateOf } from '../jobs/schedule/schedule-state.ts';
 import type { RunningSchedule, ScheduledRun, ScheduleInfo } from '../jobs/schedule/schedule-types.ts';
 import { withCron } from '../jobs/schedule/with-cron.ts';
 import type { ProcessWorkers, Work } from '../jobs/worker/worker.ts';
@@ -72,6 +72,6 @@ export async function* schedules(client: Backend, options: ReadOptions): AsyncIt
   for await (const { name, schedule: record } of queueViews(client, true, options)) {
     if (record === null) continue;
     const queue = toText(name);
-    yield { ...stateOf(client, record), name: queue.slice(SCHEDULE_QUEUE_PREFIX.length), queue };
+    yield { ...scheduleStateOf(client, record), name: queue.slice(SCHEDULE_QUEUE_PREFIX.length), queue };
   }
 }

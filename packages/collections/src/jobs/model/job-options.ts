@@ -62,6 +62,8 @@ const MIN_LEASE_MS = 100;
 /** The stored form of a `maxDelayMs` of `Infinity`: a century. */
 const UNLIMITED_DELAY_MS = 100 * 365 * 86_400_000;
 export const MAX_COUNT = 2 ** 32 - 1;
+/** The pause after a call that the group has not answered. */
+export const RESEND_DELAY_MS = 1_000;
 export const DEFAULT_BACKOFF: JobBackoff = { delayMs: 1_000, maxDelayMs: 300_000, jitterPercent: 0 };
 
 type StoredOptions = JobTerms & JobExtras;

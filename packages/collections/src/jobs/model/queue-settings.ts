@@ -7,7 +7,7 @@ import type { StoredKey } from '../../keys/stored-key.ts';
 import { type RateLimit, rateLimitOf } from '../../rate-limits/rate-limit.ts';
 import { Deadline } from '../../waiting/deadline.ts';
 import { warnOfTimestamp } from './ineffective-options.ts';
-import { MAX_COUNT, milliseconds } from './job-options.ts';
+import { MAX_COUNT, milliseconds, RESEND_DELAY_MS } from './job-options.ts';
 
 /** Limits that apply to all workers of a queue together. They are stored in the group, and a limit that is not given keeps its value. */
 export interface QueueLimits {
@@ -167,9 +167,6 @@ export function configuredIn(result: KvResult): { readonly changed: boolean; rea
   return { changed: changed === 1, lastSequence };
 }
 
-/** The pause after a call that the group has not answered. */
-export const RETRY_MS = 1_000;
-
 /**
  * Sends an idempotent command until the group has applied it, and logs the first failure. It keeps retrying while the group still runs an
  * older state machine version. If the process exited instead, it would halt the rolling upgrade that it is waiting for.
@@ -194,7 +191,7 @@ export async function sendUntilApplied(
       if (isFinal(error) && !lacksVersion) throw error;
       if (!isLogged)
         at.client.logger.warn(`${at.where}: could not ${what}, and will retry: ${(error as Error).message}`);
-      await new Deadline(at.client.clock, options, String).wait(RETRY_MS);
+      await new Deadline(at.client.clock, options, String).wait(RESEND_DELAY_MS);
     }
   }
 }

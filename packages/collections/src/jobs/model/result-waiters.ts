@@ -7,7 +7,7 @@ import { toText } from '../../calls/stored-text.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import { aborting, Deadline, firstOf, Notifier } from '../../waiting/deadline.ts';
 import { pageOf, storedJson } from './job-info.ts';
-import { RETRY_MS } from './queue-settings.ts';
+import { RESEND_DELAY_MS } from './job-options.ts';
 
 /** The options of `result`. Without `timeoutMs` it waits for as long as the job takes. */
 export interface ResultOptions extends CallOptions {
@@ -132,7 +132,7 @@ export class ResultWaiters {
     } catch (error) {
       if (isFinal(error)) throw error;
       this.#isStale = true;
-      return RETRY_MS;
+      return RESEND_DELAY_MS;
     }
   }
 }

@@ -8,7 +8,7 @@ import type { StoredKey } from '../../keys/stored-key.ts';
 import type { Values } from '../../keys/values.ts';
 import type { JobError } from '../model/job-error.ts';
 import { decodedValue, storedId } from '../model/job-info.ts';
-import { type QueueState, stateOf } from '../model/queue-state.ts';
+import { type QueueState, queueStateOf } from '../model/queue-state.ts';
 
 /** A job in the dead-letter queue. */
 export interface DeadJob<V> {
@@ -104,6 +104,8 @@ export class DeadJobs<V> {
   }
 
   async #state(after: string | null, dead: number, options: ReadOptions): Promise<QueueState> {
-    return stateOf((await this.#at.query({ op: 'jobs', name: this.#at.key, after, dead }, options)).result);
+    return queueStateOf(
+      (await this.#at.query({ op: 'jobs', name: this.#at.key, after, dead }, options)).result,
+    );
   }
 }

@@ -7,7 +7,8 @@ import { toText } from '../../calls/stored-text.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import { aborting, firstOf, untilAnswered } from '../../waiting/deadline.ts';
 import { type EventStream, eventIterator } from '../../waiting/iterators.ts';
-import { configureCommand, configuredIn, RETRY_MS, sendUntilApplied } from '../model/queue-settings.ts';
+import { RESEND_DELAY_MS } from '../model/job-options.ts';
+import { configureCommand, configuredIn, sendUntilApplied } from '../model/queue-settings.ts';
 import { hasVersion5 } from '../model/queue-state.ts';
 
 /**
@@ -114,7 +115,7 @@ async function* eventsOfSeries(
     }
     const page = await readPage(at, after, EVENTS_PER_QUERY, closed);
     if (wasDestroyed(observed, page)) break;
-    if (page.events.length === 0) await firstOf(client.clock, RETRY_MS, ending);
+    if (page.events.length === 0) await firstOf(client.clock, RESEND_DELAY_MS, ending);
     for (const { id, reason, time, ...event } of page.events) {
       if (event.sequence > after + 1) yield { type: 'lagged', missed: event.sequence - after - 1 };
       after = event.sequence;

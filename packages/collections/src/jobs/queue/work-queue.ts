@@ -41,7 +41,7 @@ import {
   type QueueSettings,
   settingsCommands,
 } from '../model/queue-settings.ts';
-import { stateOf } from '../model/queue-state.ts';
+import { queueStateOf } from '../model/queue-state.ts';
 import { type QueueStats, statsOf } from '../model/queue-stats.ts';
 import { type ResultOptions, ResultWaiters } from '../model/result-waiters.ts';
 import { JobTracing } from '../model/tracing.ts';
@@ -179,7 +179,7 @@ export class WorkQueue<V, R = unknown> {
   /** Returns the number of jobs that are waiting, delayed or running. */
   async size(options: ReadOptions = {}): Promise<number> {
     const query = { op: 'jobs', name: this.#at.key, after: null, dead: 0 } as const;
-    return stateOf((await this.#at.query(query, options)).result).size;
+    return queueStateOf((await this.#at.query(query, options)).result).size;
   }
 
   /** Returns the number of jobs in each state, the totals and the limits. */

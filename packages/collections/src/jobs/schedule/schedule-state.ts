@@ -5,7 +5,10 @@ import { toText } from '../../calls/stored-text.ts';
 import { storedJson } from '../model/job-info.ts';
 import type { RecentRun, ScheduleState, Spec } from './schedule-types.ts';
 
-export function stateOf(client: Backend, { spec, next, last, runs = [] }: ScheduleRecord): ScheduleState {
+export function scheduleStateOf(
+  client: Backend,
+  { spec, next, last, runs = [] }: ScheduleRecord,
+): ScheduleState {
   return {
     overlap: 'queue',
     ...(storedJson(spec) as Omit<Spec, 'overlap'>),

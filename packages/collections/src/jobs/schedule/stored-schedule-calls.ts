@@ -18,7 +18,7 @@ import { decodedValue } from '../model/job-info.ts';
 import { JOB_OPTIONS, jobExtrasOf, jobTermsOf, PRODUCER_OPTIONS } from '../model/job-options.ts';
 import type { PutDefaults, PutResult } from '../model/put.ts';
 import { planStored } from './plans.ts';
-import { stateOf } from './schedule-state.ts';
+import { scheduleStateOf } from './schedule-state.ts';
 import type {
   SetScheduleOptions,
   StoredScheduleEntry,
@@ -205,7 +205,7 @@ async function readPage<V>(
   const page = parseJsonResult<StoredSchedulePage>(json);
   const infos = page.schedules.map((record, place) => ({
     id: toText(record.id),
-    ...stateOf(at.client, { ...record, next: nextOccurrenceOf(record, page) }),
+    ...scheduleStateOf(at.client, { ...record, next: nextOccurrenceOf(record, page) }),
     value: decodedValue(values, valuesOf(payloads)[place]),
   }));
   return { infos, firstId: page.schedules[0]?.id, next: page.next };

@@ -17,8 +17,8 @@ import type { StoredKey } from '../../keys/stored-key.ts';
 import { aborting, Deadline, type Listen, Notifier } from '../../waiting/deadline.ts';
 import type { Shutdown } from '../../waiting/shutdown.ts';
 import { WaitQueues } from '../../waiting/wait-queues.ts';
-import { RETRY_MS } from '../model/queue-settings.ts';
-import { type QueueState, stateOf } from '../model/queue-state.ts';
+import { RESEND_DELAY_MS } from '../model/job-options.ts';
+import { type QueueState, queueStateOf } from '../model/queue-state.ts';
 import { Cancellations } from './cancellations.ts';
 import { Completions } from './completions.ts';
 import { JobLease, type LeaseContext } from './job-lease.ts';
@@ -186,7 +186,7 @@ export class Taker {
 
   /** The queue counts as empty until its state is known. */
   get #state(): QueueState {
-    return stateOf(this.#observation?.current() ?? OK);
+    return queueStateOf(this.#observation?.current() ?? OK);
   }
 
   /** Repeats the request until the group answers or the deadline passes. */
@@ -201,7 +201,7 @@ export class Taker {
         return await this.#sendUnlessAborted(count, suspect, signal);
       } catch (error) {
         if (isFinal(error)) throw error;
-        await deadline.wait(RETRY_MS).catch((end: SmaltiError) => {
+        await deadline.wait(RESEND_DELAY_MS).catch((end: SmaltiError) => {
           throw end.code === 'TIMEOUT' ? error : end;
         });
       }

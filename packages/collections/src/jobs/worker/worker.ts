@@ -8,11 +8,10 @@ import { aborting, firstOf, Notifier } from '../../waiting/deadline.ts';
 import type { Shutdown } from '../../waiting/shutdown.ts';
 import { warnOfIneffective } from '../model/ineffective-options.ts';
 import { failureOf, isInterruption } from '../model/job-error.ts';
-import { MAX_COUNT } from '../model/job-options.ts';
+import { MAX_COUNT, RESEND_DELAY_MS } from '../model/job-options.ts';
 import {
   QUEUE_LIMITS,
   type QueueLimits,
-  RETRY_MS,
   sendUntilApplied,
   settingsCommands,
 } from '../model/queue-settings.ts';
@@ -230,7 +229,7 @@ export class Worker<V> {
         return await sent;
       } catch (error) {
         if (isFinal(error) || lease.isLost) return lease.reportUnsettled(error);
-        await firstOf(lease.at.client.clock, RETRY_MS);
+        await firstOf(lease.at.client.clock, RESEND_DELAY_MS);
       }
     }
   }
