@@ -108,6 +108,6 @@ export function scoredOf(result: KvResult): readonly (KvScored | null)[] {
 }
 
 /** Parses the result of a query that answers with JSON. */
-export function parseJsonResult<T>(result: KvResult): T {
+export function parseJson<T>(result: KvResult): T {
   return JSON.parse(textIn(result) ?? 'null');
 }

@@ -39,7 +39,7 @@ import { ReplicatedSet } from '../structures/replicated-set.ts';
 import { ReplicatedVec } from '../structures/replicated-vec.ts';
 import { Topic } from '../topics/topic.ts';
 import type { TransactionWork } from '../transaction/attempt.ts';
-import { withSource } from '../transaction/sources.ts';
+import { addSource } from '../transaction/sources.ts';
 import { type Transacted, type TransactionOptions, transact } from '../transaction/transact.ts';
 import { Shutdown } from '../waiting/shutdown.ts';
 import { runSchedule, schedule, schedules, unschedule } from './declared-schedules.ts';
@@ -442,7 +442,7 @@ export class Collections {
   ): C {
     const where = `${what} ${toText(toStored(name, `the name of a ${what}`))}`;
     const read = readOptions(where, options === undefined ? ({} as Options) : options, known);
-    return withSource(this.#client, where, (client) => make(client, read));
+    return addSource(this.#client, where, (client) => make(client, read));
   }
 }
 

@@ -3,7 +3,7 @@ import { execute } from '../backend/keyspace-client.ts';
 import type { Backend } from '../backend/state-view.ts';
 import type { CallOptions } from '../calls/call-options.ts';
 import { checked } from '../calls/results.ts';
-import type { LockTerms } from './lock-options.ts';
+import type { Terms } from './lock-options.ts';
 
 /** A granted lock. */
 export interface Permit {
@@ -51,11 +51,11 @@ export function randomId(client: Backend): string {
 /** Sends the commands of one holder, or would-be holder, of a lock. */
 export class Claim {
   readonly client: Backend;
-  readonly terms: LockTerms;
+  readonly terms: Terms;
   readonly holder: string;
   #mayHold = false;
 
-  constructor(client: Backend, terms: LockTerms) {
+  constructor(client: Backend, terms: Terms) {
     this.client = client;
     this.terms = terms;
     this.holder = randomId(client);

@@ -34,7 +34,7 @@ interface SharedTurn {
 }
 
 interface Contention {
-  readonly waitQueues: WaitQueues<null, SharedTurn>;
+  readonly queues: WaitQueues<null, SharedTurn>;
   /** The locks that are ignored, with the end of that time on the local clock. */
   readonly ignoredUntil: Map<string, number>;
   readonly waiters: Waiters;
@@ -44,7 +44,7 @@ const contentions = new WeakMap<Backend, Contention>();
 
 function contentionOf(client: Backend): Contention {
   const found = contentions.get(client) ?? {
-    waitQueues: new WaitQueues<null, SharedTurn>(() => ({ committedAt: 0, lock: null })),
+    queues: new WaitQueues<null, SharedTurn>(() => ({ committedAt: 0, lock: null })),
     ignoredUntil: new Map<string, number>(),
     waiters: new Waiters(client),
   };
@@ -86,7 +86,7 @@ export class Turn {
 
   /** Waits until the earlier callers of this process are done with the key of the condition. */
   async queueFor(condition: Condition): Promise<void> {
-    const place = this.#contention.waitQueues.join(lockNameOf(condition), null);
+    const place = this.#contention.queues.join(lockNameOf(condition), null);
     this.#place = place;
     this.#queuedAt = continuous(this.#client.clock).now();
     await place.untilFirst(this.deadline);
@@ -102,9 +102,7 @@ export class Turn {
     const names = conditions.map(lockNameOf);
     const locked = await Promise.all(names.map((name) => this.#isLocked(name)));
     return conditions[
-      names.findIndex(
-        (name, at) => locked[at] || (this.#place === null && this.#contention.waitQueues.has(name)),
-      )
+      names.findIndex((name, at) => locked[at] || (this.#place === null && this.#contention.queues.has(name)))
     ];
   }
 

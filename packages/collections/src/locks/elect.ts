@@ -2,7 +2,7 @@ import { type OptionNames, SmaltiError, withSignal } from '@smalti/core';
 import { isFinal } from '../calls/results.ts';
 import { aborting, continuous, firstOf } from '../waiting/deadline.ts';
 import type { Held } from './held.ts';
-import type { LockOptions, LockTerms } from './lock-options.ts';
+import type { LockOptions, Terms } from './lock-options.ts';
 import type { ProcessLocks } from './process-locks.ts';
 
 /** The options of an election. */
@@ -22,7 +22,7 @@ const PAUSE_MS = 100;
 /** Campaigns for the lock and runs `lead` under it, again and again, until the signal aborts or this process closes. */
 export function elect(
   locks: ProcessLocks,
-  terms: LockTerms,
+  terms: Terms,
   lead: Lead,
   caller: AbortSignal | undefined,
 ): Promise<void> {

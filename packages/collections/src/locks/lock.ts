@@ -9,7 +9,7 @@ import { checkFunction, readOptions } from '../calls/option-checks.ts';
 import { scoredOf } from '../calls/results.ts';
 import { toText } from '../calls/stored-text.ts';
 import type { Held } from './held.ts';
-import type { LockTerms } from './lock-options.ts';
+import type { Terms } from './lock-options.ts';
 import type { ProcessLocks } from './process-locks.ts';
 
 /** A current holder of a lock. */
@@ -26,10 +26,10 @@ export interface Holder {
  */
 export class Lock {
   readonly #locks: ProcessLocks;
-  readonly #terms: LockTerms;
+  readonly #terms: Terms;
 
   /** Instances are created by `Collections.lock`. */
-  constructor(locks: ProcessLocks, terms: LockTerms) {
+  constructor(locks: ProcessLocks, terms: Terms) {
     this.#locks = locks;
     this.#terms = terms;
   }

@@ -7,7 +7,7 @@ import { Deadline } from '../waiting/deadline.ts';
 import type { Shutdown } from '../waiting/shutdown.ts';
 import { Claim, NOT_WAITING, type Permit } from './claim.ts';
 import { Held } from './held.ts';
-import type { LockTerms } from './lock-options.ts';
+import type { Terms } from './lock-options.ts';
 import { Waiters } from './waiters.ts';
 
 /** If this process waits this long for a lock that it already holds, a possible deadlock is logged. */
@@ -39,7 +39,7 @@ export class ProcessLocks {
   }
 
   /** @param caller the caller's signal. When it aborts, so does the signal of the held lock. */
-  async acquire(terms: LockTerms, options: CallOptions, caller: AbortSignal | undefined): Promise<Held> {
+  async acquire(terms: Terms, options: CallOptions, caller: AbortSignal | undefined): Promise<Held> {
     let timeoutText: string | undefined;
     const message = (timeoutMs: number): string => {
       const holder = this.#holdsAllPermits(terms) ? 'this process itself' : 'others';
@@ -65,11 +65,7 @@ export class ProcessLocks {
     }
   }
 
-  tryAcquire(
-    terms: LockTerms,
-    options: CallOptions,
-    caller: AbortSignal | undefined,
-  ): Promise<Held | undefined> {
+  tryAcquire(terms: Terms, options: CallOptions, caller: AbortSignal | undefined): Promise<Held | undefined> {
     const closing = this.shutdown.stop;
     return this.#request(terms, options, async (claim, { signal, timeoutMs }) => {
       let permit: Permit | null = null;
@@ -86,7 +82,7 @@ export class ProcessLocks {
 
   /** Runs a lock request. `close` aborts the request once all work has drained. */
   async #request<T>(
-    terms: LockTerms,
+    terms: Terms,
     options: CallOptions,
     request: (claim: Claim, call: CallOptions & { readonly signal: AbortSignal }) => Promise<T>,
   ): Promise<T> {
@@ -127,7 +123,7 @@ export class ProcessLocks {
    * Warns of a possible deadlock instead of throwing, because a nested call cannot be distinguished from an independent caller in the
    * same process.
    */
-  #warnOfSelfWait({ name, where, permits }: LockTerms): void {
+  #warnOfSelfWait({ name, where, permits }: Terms): void {
     const holding = this.#holdings.get(name);
     if (holding === undefined || holding.count < permits) return;
     holding.warning ??= this.client.clock.setTimer(SELF_WAIT_MS, () => {
@@ -137,12 +133,12 @@ export class ProcessLocks {
     });
   }
 
-  #holdsAllPermits({ name, permits }: LockTerms): boolean {
+  #holdsAllPermits({ name, permits }: Terms): boolean {
     return (this.#holdings.get(name)?.count ?? 0) >= permits;
   }
 
   /** Returns the end of the message for a wait that has timed out. */
-  async #describeHolders(terms: LockTerms): Promise<string> {
+  async #describeHolders(terms: Terms): Promise<string> {
     if (this.#holdsAllPermits(terms)) return `; ${NOT_REENTRANT}`;
     const holders = await this.client
       .query({ op: 'holders', name: terms.name }, 'weak', { timeoutMs: NOTES_TIMEOUT_MS })

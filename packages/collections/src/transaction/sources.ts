@@ -14,11 +14,7 @@ export interface Source {
 const SOURCE = Symbol('source');
 
 /** Makes a collection that can take part in transactions. */
-export function withSource<C extends object>(
-  client: Backend,
-  where: string,
-  make: (client: Backend) => C,
-): C {
+export function addSource<C extends object>(client: Backend, where: string, make: (client: Backend) => C): C {
   return Object.defineProperty(make(client), SOURCE, { value: { client, where, make }, configurable: true });
 }
 

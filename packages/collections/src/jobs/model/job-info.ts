@@ -11,7 +11,7 @@ import {
 } from '@smalti/keyspace/wire';
 import { dateOf } from '../../backend/keyspace-client.ts';
 import type { Backend } from '../../backend/state-view.ts';
-import { parseJsonResult, valuesOf } from '../../calls/results.ts';
+import { parseJson, valuesOf } from '../../calls/results.ts';
 import { kindOf, toText } from '../../calls/stored-text.ts';
 import type { Values } from '../../keys/values.ts';
 import type { JobError } from './job-error.ts';
@@ -80,7 +80,7 @@ export function storedId(where: string, id: string | null): string {
 /** Reads the result of `getjobs` or `listjobs`. */
 export function pageOf(result: KvResult): JobPage & { readonly payloads: readonly (string | null)[] } {
   const [page = result, payloads = result] = result.kind === 'results' ? result.results : [];
-  return { ...parseJsonResult<JobPage>(page), payloads: valuesOf(payloads) };
+  return { ...parseJson<JobPage>(page), payloads: valuesOf(payloads) };
 }
 
 export function statusOf<R>(client: Backend, view: JobView): JobStatus<R> {

@@ -7,7 +7,7 @@ import {
 import { dateOf } from '../../backend/keyspace-client.ts';
 import type { Backend } from '../../backend/state-view.ts';
 import type { ReadOptions } from '../../calls/call-options.ts';
-import { parseJsonResult } from '../../calls/results.ts';
+import { parseJson } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
 import { StoredKey } from '../../keys/stored-key.ts';
 import type { QueueLimitStats } from './queue-settings.ts';
@@ -70,7 +70,7 @@ export async function* queueViews(
 ): AsyncIterable<QueueView> {
   const at = new StoredKey(client, 'list of', scheduled ? 'schedules' : 'queues');
   for (let after: string | null = null; ; ) {
-    const page: readonly QueueView[] = parseJsonResult(
+    const page: readonly QueueView[] = parseJson(
       (await at.query({ op: 'queues', after, scheduled }, options)).result,
     );
     yield* page;

@@ -34,17 +34,9 @@ interface JobSpan {
   end(): void;
 }
 
-interface TracedJob {
-  readonly id: string;
-  readonly attempt: number;
-  readonly traceContext: TraceContext;
-}
-
-/** The members of a job's lease that show why its attempt has failed. */
-interface AttemptOutcome {
-  readonly failure: Failure | undefined;
-  readonly lostReason: unknown;
-}
+/** The members of `Job` and `JobLease` that a span records. */
+type TracedJob = Readonly<{ id: string; attempt: number; traceContext: TraceContext }>;
+type TracedLease = Readonly<{ failure: Failure | undefined; lostReason: unknown }>;
 
 /** The values of OpenTelemetry's `SpanKind.CONSUMER` and `SpanStatusCode.ERROR`. */
 const [CONSUMER, FAILED] = [4, 2];
@@ -84,7 +76,7 @@ export class JobTracing {
   }
 
   /** Runs an attempt in a span whose parent is the producer's. Like all spans of Smalti, it contains no keys or values. */
-  during(job: TracedJob, lease: AttemptOutcome, run: () => unknown): unknown {
+  during(job: TracedJob, lease: TracedLease, run: () => unknown): unknown {
     const { ROOT_CONTEXT, propagation, trace } = this.#api;
     const queue = toText(this.#at.key);
     const attributes = {

@@ -104,8 +104,7 @@ export class DeadJobs<V> {
   }
 
   async #state(after: string | null, dead: number, options: ReadOptions): Promise<QueueState> {
-    return queueStateOf(
-      (await this.#at.query({ op: 'jobs', name: this.#at.key, after, dead }, options)).result,
-    );
+    const { result } = await this.#at.query({ op: 'jobs', name: this.#at.key, after, dead }, options);
+    return queueStateOf(result);
   }
 }

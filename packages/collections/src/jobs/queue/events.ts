@@ -2,7 +2,7 @@ import { onAbort, withSignal } from '@smalti/core';
 import { type JobEventPage, type JobEventView, shownId } from '@smalti/keyspace/wire';
 import { dateOf } from '../../backend/keyspace-client.ts';
 import { viewOf } from '../../backend/local-view.ts';
-import { parseJsonResult } from '../../calls/results.ts';
+import { parseJson } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import { aborting, firstOf, untilAnswered } from '../../waiting/deadline.ts';
@@ -107,7 +107,7 @@ async function* eventsOfSeries(
   for (let [after, observed] = [start, known]; !closed.aborted; ) {
     const current = observation.current();
     const before = observed;
-    if (current !== undefined) observed = parseJsonResult<JobEventPage>(current);
+    if (current !== undefined) observed = parseJson<JobEventPage>(current);
     if (wasDestroyed(before, observed)) break;
     if (observed.last <= after) {
       await firstOf(client.clock, Number.POSITIVE_INFINITY, observation.changed, ending);
@@ -140,5 +140,5 @@ async function readPage(
 ): Promise<JobEventPage> {
   const query = { op: 'jobevents', name: at.key, after, count } as const;
   const read = () => at.query(query, { consistency: 'weak', signal });
-  return parseJsonResult((await untilAnswered(at.client.clock, signal, read)).result);
+  return parseJson((await untilAnswered(at.client.clock, signal, read)).result);
 }

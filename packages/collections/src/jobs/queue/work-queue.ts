@@ -3,7 +3,7 @@ import { JOB_STATES } from '@smalti/keyspace/wire';
 import type { Backend } from '../../backend/state-view.ts';
 import { CALL_OPTIONS, type CallOptions, callOf, type ReadOptions } from '../../calls/call-options.ts';
 import { badOption, checkFunction } from '../../calls/option-checks.ts';
-import { type Changed, parseJsonResult } from '../../calls/results.ts';
+import { type Changed, parseJson } from '../../calls/results.ts';
 import type { Name } from '../../calls/stored-text.ts';
 import { StoredKey } from '../../keys/stored-key.ts';
 import { Values } from '../../keys/values.ts';
@@ -186,7 +186,7 @@ export class WorkQueue<V, R = unknown> {
   async stats(options: ReadOptions = {}): Promise<QueueStats> {
     return statsOf(
       this.#at.client,
-      parseJsonResult((await this.#at.query({ op: 'queuestats', name: this.#at.key }, options)).result),
+      parseJson((await this.#at.query({ op: 'queuestats', name: this.#at.key }, options)).result),
     );
   }
 

@@ -5,10 +5,8 @@ import { toText } from '../../calls/stored-text.ts';
 import { storedJson } from '../model/job-info.ts';
 import type { RecentRun, ScheduleState, Spec } from './schedule-types.ts';
 
-export function scheduleStateOf(
-  client: Backend,
-  { spec, next, last, runs = [] }: ScheduleRecord,
-): ScheduleState {
+export function scheduleStateOf(client: Backend, record: ScheduleRecord): ScheduleState {
+  const { spec, next, last, runs = [] } = record;
   return {
     overlap: 'queue',
     ...(storedJson(spec) as Omit<Spec, 'overlap'>),

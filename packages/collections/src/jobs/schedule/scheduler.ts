@@ -7,13 +7,14 @@ import {
   type ScheduleView,
 } from '@smalti/keyspace/wire';
 import { viewOf } from '../../backend/local-view.ts';
-import { parseJsonResult, throwIfFailed } from '../../calls/results.ts';
+import { parseJson, throwIfFailed } from '../../calls/results.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import { aborting, firstOf } from '../../waiting/deadline.ts';
 import { sendUntilApplied } from '../model/queue-settings.ts';
+import { hasVersion5 } from '../model/queue-state.ts';
 import { planChange, planFiring } from './plans.ts';
 import { ScheduleWarnings } from './schedule-warnings.ts';
-import { hasCronVersion, type Timing } from './timing.ts';
+import type { Timing } from './timing.ts';
 
 /** The pause after a command, because the local estimate of group time may be ahead of the real group time. */
 const MIN_PAUSE_MS = 20;
@@ -86,7 +87,7 @@ export class Scheduler {
   }
 
   async #send(build: () => KvPlainCommand, signal: AbortSignal): Promise<ScheduleView> {
-    const view = parseJsonResult<ScheduleView>(
+    const view = parseJson<ScheduleView>(
       await sendUntilApplied(this.#at, build, 'store the schedule', signal),
     );
     this.#warnings.answered(view);
@@ -116,7 +117,7 @@ export class Scheduler {
     const { client, key: name } = this.#at;
     const { text, spec, calendar } = this.#timing;
     const { record } = view;
-    const leadMs = view.leadMs ?? (hasCronVersion(client) ? 0 : undefined);
+    const leadMs = view.leadMs ?? (hasVersion5(client) ? 0 : undefined);
     const date = (): number => Math.floor(client.time() ?? now) - (leadMs ?? 0);
     const declared = view.declarations.find((each) => each.spec === text);
     const refreshInMs = (declared?.until ?? 0) - this.#refreshMs - now;
@@ -163,6 +164,6 @@ export class Scheduler {
 }
 
 function newer(view: ScheduleView, observed: KvResult | undefined): ScheduleView {
-  const other = observed === undefined ? view : parseJsonResult<ScheduleView>(observed);
+  const other = observed === undefined ? view : parseJson<ScheduleView>(observed);
   return other.time >= view.time ? other : view;
 }

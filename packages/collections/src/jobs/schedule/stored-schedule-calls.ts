@@ -10,13 +10,14 @@ import {
 } from '@smalti/keyspace/wire';
 import { CALL_OPTIONS, type CallOptions, callOf, type ReadOptions } from '../../calls/call-options.ts';
 import { badOption, checkIterable, listOf, readOptions } from '../../calls/option-checks.ts';
-import { type Changed, parseJsonResult, textIn, valuesOf } from '../../calls/results.ts';
+import { type Changed, parseJson, textIn, valuesOf } from '../../calls/results.ts';
 import { type Name, toStored, toText } from '../../calls/stored-text.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import type { Values } from '../../keys/values.ts';
 import { decodedValue } from '../model/job-info.ts';
 import { JOB_OPTIONS, jobExtrasOf, jobTermsOf, PRODUCER_OPTIONS } from '../model/job-options.ts';
 import type { PutDefaults, PutResult } from '../model/put.ts';
+import { hasVersion5 } from '../model/queue-state.ts';
 import { planStored } from './plans.ts';
 import { scheduleStateOf } from './schedule-state.ts';
 import type {
@@ -25,7 +26,7 @@ import type {
   StoredScheduleInfo,
   StoredScheduleOptions,
 } from './schedule-types.ts';
-import { CRON_SINCE, hasCronVersion, TIMING_OPTIONS, timingOf, warnOfMisleadingTiming } from './timing.ts';
+import { CRON_SINCE, TIMING_OPTIONS, timingOf, warnOfMisleadingTiming } from './timing.ts';
 
 /* The implementation of `StoredSchedules`, and of `runSchedule`. */
 
@@ -141,7 +142,7 @@ async function changeAll(
   commands: readonly KvPlainCommand[],
   options: CallOptions,
 ): Promise<Changed> {
-  if (!hasCronVersion(at.client)) await demandVersion(at, 'a stored schedule', options);
+  if (!hasVersion5(at.client)) await demandVersion(at, 'a stored schedule', options);
   let all = null as Changed | null;
   for (const command of commands) {
     const one = await at.change(command, options);
@@ -153,7 +154,7 @@ async function changeAll(
 /** @param id null for the queue's declared schedule. */
 export async function runNow(at: StoredKey, id: Name | null, options: CallOptions): Promise<PutResult> {
   const stored = id === null ? '' : storedId(at, id);
-  if (!hasCronVersion(at.client)) await demandVersion(at, 'running a schedule by hand', options);
+  if (!hasVersion5(at.client)) await demandVersion(at, 'running a schedule by hand', options);
   const random = latin1Of(at.client.random.bytes(RANDOM_ID_BYTES), 0);
   const placed = await at.execute({ op: 'runschedule', name: at.key, id: stored, random }, options);
   const jobId = textIn(placed.result);
@@ -199,10 +200,10 @@ async function readPage<V>(
   count: number,
   options: ReadOptions,
 ): Promise<Page<V>> {
-  if (!hasCronVersion(at.client)) await demandVersion(at, 'a stored schedule', callOf(options));
+  if (!hasVersion5(at.client)) await demandVersion(at, 'a stored schedule', callOf(options));
   const { result } = await at.query({ op: 'storedschedules', name: at.key, from, count }, options);
   const [json = result, payloads = result] = result.kind === 'results' ? result.results : [];
-  const page = parseJsonResult<StoredSchedulePage>(json);
+  const page = parseJson<StoredSchedulePage>(json);
   const infos = page.schedules.map((record, place) => ({
     id: toText(record.id),
     ...scheduleStateOf(at.client, { ...record, next: nextOccurrenceOf(record, page) }),
@@ -229,7 +230,7 @@ async function demandVersion(at: StoredKey, what: string, options: CallOptions):
   if (at.client.machineVersion === undefined) return;
   // This process may not know the active version yet.
   await at.nothing(options);
-  if (hasCronVersion(at.client)) return;
+  if (hasVersion5(at.client)) return;
   const text = `${at.where}: ${what} needs version ${CRON_SINCE} of the state machine: upgrade all members first; see machineVersion in the status`;
   throw new SmaltiError('REJECTED', text, { outcome: 'not-applied' });
 }

@@ -1,6 +1,5 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
 import { OVERLAPS } from '@smalti/keyspace/wire';
-import type { Backend } from '../../backend/state-view.ts';
 import { badOption } from '../../calls/option-checks.ts';
 import { toStored } from '../../calls/stored-text.ts';
 import { type Subject, warnOnce } from '../../calls/warnings.ts';
@@ -93,8 +92,4 @@ export function warnOfMisleadingTiming(at: Subject, { expression, timeZone }: Sp
       'weekday',
       () => `in "${expression}", weekday 1 is Monday, not Sunday as in Quartz; use names such as MON`,
     );
-}
-
-export function hasCronVersion(client: Backend): boolean {
-  return (client.machineVersion?.() ?? 0) >= CRON_SINCE;
 }
