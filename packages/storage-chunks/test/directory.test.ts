@@ -31,9 +31,10 @@ describe('a directory', () => {
   it('has only files that chunkFiles recognizes', () => {
     const world = new World();
     const store = world.open();
-    for (const index of [1, 2, 3]) world.keep(store, checkpoint(index));
+    // This fills a pack, which then gets an index file.
+    world.keep(store, checkpoint(1, 1_000));
     world.collect();
-    const names = world.node.disk.paths();
+    const names = world.node.disk.paths().filter((name) => name !== 'lock');
     const kinds = (of: readonly string[]) => new Set(of.map((name) => name.split('-')[0]));
     expect(kinds(names)).toEqual(new Set(['identity', 'index', 'manifest', 'pack']));
     expect([...names, 'notes.txt', 'pack-1'].filter(chunkFiles.includes)).toEqual(names);

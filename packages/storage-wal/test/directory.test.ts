@@ -9,7 +9,10 @@ describe('a directory', () => {
     const store = world.open();
     world.write(world.openLog(store), { entries: entries(1, 2), hardState: hard(1) });
     world.wait<void>((done) => store.record?.replace(Uint8Array.of(1), done));
-    const names = world.node.disk.paths().toSorted();
+    const names = world.node.disk
+      .paths()
+      .filter((name) => name !== 'lock')
+      .toSorted();
     expect([...names, 'notes.txt', 'wal-1.log'].filter(walFiles.includes)).toEqual(names);
     expect(names.filter((name) => !walFiles.holdsData(name))).toEqual(['identity', 'node-record']);
   });
