@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const compiled = process.argv[2];
-const sources = fileURLToPath(new URL('src/dashboard/browser', import.meta.url));
+const sources = fileURLToPath(new URL('src/dashboard/browser/static', import.meta.url));
 
 function read(folder, pattern) {
   const names = readdirSync(folder).filter((name) => pattern.test(name));

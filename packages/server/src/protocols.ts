@@ -1,7 +1,7 @@
 import type { Protocols } from '@smalti/node';
 import { processHeap, type ServedSettings, usesKeyspace } from '@smalti/node/internal';
 import type { HttpLimits } from './http/http-server.ts';
-import { DEFAULT_RESP_LIMITS, type RespLimits } from './resp/limits.ts';
+import { DEFAULT_RESP_LIMITS, type RespLimits } from './resp/protocol/limits.ts';
 
 const DEFAULT_COMMAND_BYTES = 4 * 1024 * 1024;
 const DEFAULT_HANDLE_PENDING = 1_024;

@@ -1,1 +1,1 @@
-export { pageRoutes } from './page-routes.ts';
+export { pageRoutes } from './dashboard-routes.ts';

@@ -3,9 +3,9 @@ import type { Socket } from 'node:net';
 import type { Logger } from '@smalti/core';
 import type { Access, NodeService } from '@smalti/node/internal';
 import type { ClientEndpoint } from '../client/client-endpoint.ts';
+import { HttpError } from '../requests/http-error.ts';
 import type { Shares } from '../shares/shares.ts';
-import { HttpError } from './http-error.ts';
-import { rawAnswer } from './raw-answer.ts';
+import { rawAnswer } from './raw-response.ts';
 
 /** Equals `CLIENT_PATH` of `@smalti/client`, which is not loaded before a client connects. */
 const CLIENT_PATH = '/client';

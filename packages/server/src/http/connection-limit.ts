@@ -1,9 +1,9 @@
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
+import { HttpError } from '../requests/http-error.ts';
 import type { DescriptorReserve } from '../sockets/descriptor-reserve.ts';
-import { turnAway } from '../sockets/turn-away.ts';
-import { HttpError } from './http-error.ts';
-import { rawAnswer } from './raw-answer.ts';
+import { turnAway } from '../sockets/refuse-connection.ts';
+import { rawAnswer } from './raw-response.ts';
 
 /**
  * Limits the number of HTTP connections. A connection over the limit gets a 503, whatever it requests. Client WebSockets have the same

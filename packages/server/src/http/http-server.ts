@@ -15,31 +15,31 @@ import {
 } from '@smalti/node/internal';
 import { type Context, Hono } from 'hono';
 import { pageRoutes } from '../dashboard/index.ts';
+import { refusePages } from '../requests/cross-origin.ts';
+import { gone, HttpError, noSuchPath, STATUS, sendError, toHttpError } from '../requests/http-error.ts';
+import { HTTP_ERROR_CATALOGUE } from '../requests/http-error-catalogue.ts';
+import { type HttpEnv, rawPath } from '../requests/raw-path.ts';
+import { adminRoutes } from '../routes/admin/cluster-routes.ts';
+import { changeRoutes } from '../routes/admin/job-routes.ts';
+import { auditRoute } from '../routes/audit-route.ts';
+import { kvRoutes } from '../routes/kv-routes.ts';
+import { listingRoutes } from '../routes/listing-routes.ts';
+import { metricsRoute } from '../routes/metrics-route.ts';
+import { eventRoutes } from '../routes/monitoring-routes.ts';
+import { sessionRoutes } from '../routes/session-routes.ts';
+import { statusRoutes } from '../routes/status-routes.ts';
 import { processClock } from '../shares/process-clock.ts';
 import { Shares } from '../shares/shares.ts';
 import { DescriptorReserve } from '../sockets/descriptor-reserve.ts';
 import type { TlsAcceptor } from '../sockets/tls-acceptor.ts';
-import { changeRoutes } from '../work/change-routes.ts';
-import { listingRoutes } from '../work/listing-routes.ts';
-import { adminRoutes } from './admin-routes.ts';
-import { auditRoute } from './audit-route.ts';
 import { checkAccess } from './check-access.ts';
 import { ClientUpgrades, UpgradableRequest } from './client-upgrades.ts';
 import { ConnectionLimit } from './connection-limit.ts';
-import { eventRoutes } from './event-routes.ts';
-import { gone, HttpError, noSuchPath, STATUS, sendError, toHttpError } from './http-error.ts';
-import { HTTP_ERROR_CATALOGUE } from './http-error-catalogue.ts';
-import { kvRoutes } from './kv-routes.ts';
+import { withinShare } from './enforce-share.ts';
 import { LastAnswers } from './last-answers.ts';
-import { metricsRoute } from './metrics-route.ts';
-import { oneAtATime } from './one-at-a-time.ts';
-import { type HttpEnv, rawPath } from './raw-path.ts';
 import { malformed, refuseMalformed } from './refuse-malformed.ts';
-import { refusePages } from './refuse-pages.ts';
+import { oneAtATime } from './request-queue.ts';
 import { secureServer } from './secure-server.ts';
-import { sessionRoutes } from './session-routes.ts';
-import { statusRoutes } from './status-routes.ts';
-import { withinShare } from './within-share.ts';
 
 /** The limits of the HTTP server. */
 export interface HttpLimits {

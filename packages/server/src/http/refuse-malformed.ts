@@ -1,7 +1,7 @@
 import type { Server } from 'node:http';
 import type { ContentfulStatusCode } from 'hono/utils/http-status';
-import { errorBody, HttpError } from './http-error.ts';
-import { rawAnswer } from './raw-answer.ts';
+import { errorBody, HttpError } from '../requests/http-error.ts';
+import { rawAnswer } from './raw-response.ts';
 
 /** The status and message for Node's parser errors, by error code. */
 const REFUSALS: ReadonlyMap<string, readonly [ContentfulStatusCode, string]> = new Map([

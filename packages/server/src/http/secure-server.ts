@@ -1,9 +1,9 @@
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { NodeTls } from '@smalti/node/internal';
+import { HttpError } from '../requests/http-error.ts';
 import { TlsAcceptor } from '../sockets/tls-acceptor.ts';
-import { HttpError } from './http-error.ts';
-import { rawAnswer } from './raw-answer.ts';
+import { rawAnswer } from './raw-response.ts';
 
 /**
  * Adds TLS to an HTTP server.

@@ -1,8 +1,8 @@
-import type { ClientCall, RespCommand, StopReason } from './commands/command.ts';
-import { endsWhenRefused } from './commands/ends-when-refused.ts';
-import type { ConnectionState } from './connection-state.ts';
-import { isFailure, nullArray, type Reply, type StreamedReply } from './reply.ts';
-import { WORD_OVERHEAD } from './resp-parser.ts';
+import { endsWhenRefused } from './execution/ends-when-refused.ts';
+import { isFailure, nullArray, type Reply, type StreamedReply } from './protocol/reply.ts';
+import { WORD_OVERHEAD } from './protocol/resp-parser.ts';
+import type { ClientCall, RespCommand, StopReason } from './state/command.ts';
+import type { ConnectionState } from './state/connection-state.ts';
 
 /**
  * Once this many bytes are waiting, reads stream their replies. A pipeline then cannot make the server encode much more than this in one

@@ -2,17 +2,17 @@ import type { Socket } from 'node:net';
 import type { Logger } from '@smalti/core';
 import { unfinishedReadsOf } from '../shares/unfinished-reads.ts';
 import type { ClientMemory, MemoryHolder } from './client-memory.ts';
-import { LOADING } from './commands/calls.ts';
-import type { ClientCall } from './commands/command.ts';
 import { changesProtocol } from './commands/connection.ts';
 import { refuseCommand, runCommand } from './commands/table.ts';
-import { type ClientLink, type ConnectionState, joinAddress } from './connection-state.ts';
-import type { RespLimits } from './limits.ts';
+import { scheduleStep } from './execution/time-slices.ts';
+import { LOADING } from './execution/writes.ts';
+import type { RespLimits } from './protocol/limits.ts';
+import { failure, type StreamedReply } from './protocol/reply.ts';
+import { ProtocolError, RespParser, STRANGER_LIMITS } from './protocol/resp-parser.ts';
 import { ReaderProbe } from './reader-probe.ts';
-import { failure, type StreamedReply } from './reply.ts';
 import { ReplyQueue, type ReplyQueueOwner } from './reply-queue.ts';
-import { ProtocolError, RespParser, STRANGER_LIMITS } from './resp-parser.ts';
-import { scheduleStep } from './time-slices.ts';
+import type { ClientCall } from './state/command.ts';
+import { type ClientLink, type ConnectionState, joinAddress } from './state/connection-state.ts';
 import type { Flushable, TurnFlusher } from './turn-flusher.ts';
 
 /** The approximate size of one socket write. */

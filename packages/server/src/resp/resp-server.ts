@@ -16,21 +16,21 @@ import {
 } from '@smalti/node/internal';
 import { largeCommandBytes } from '@smalti/raft';
 import { DescriptorReserve } from '../sockets/descriptor-reserve.ts';
+import { turnAway } from '../sockets/refuse-connection.ts';
 import { TlsAcceptor } from '../sockets/tls-acceptor.ts';
-import { turnAway } from '../sockets/turn-away.ts';
+import { WriteBatcher } from './batching/write-batcher.ts';
 import { ClientMemory } from './client-memory.ts';
-import { CommandStats } from './command-stats.ts';
-import { ConnectionState, type ServerFacts, type Traffic } from './connection-state.ts';
-import { HttpWarning } from './http-warning.ts';
-import { DEFAULT_RESP_LIMITS, type RespLimits } from './limits.ts';
-import { failure } from './reply.ts';
+import { DEFAULT_RESP_LIMITS, type RespLimits } from './protocol/limits.ts';
+import { failure } from './protocol/reply.ts';
 import { RespConnection } from './resp-connection.ts';
-import { ScriptWindow } from './script-window.ts';
-import { Sentinel } from './sentinel.ts';
-import { SlowLog } from './slow-log.ts';
+import { CommandStats } from './state/command-stats.ts';
+import { ConnectionState, type ServerFacts, type Traffic } from './state/connection-state.ts';
+import { HttpWarning } from './state/http-warning.ts';
+import { ScriptWindow } from './state/script-window.ts';
+import { Sentinel } from './state/sentinel.ts';
+import { SlowLog } from './state/slow-log.ts';
+import { WaitQueues } from './state/wait-queues.ts';
 import { TurnFlusher } from './turn-flusher.ts';
-import { WaitQueues } from './wait-queues.ts';
-import { WriteBatcher } from './write-batcher.ts';
 
 /** How long a stopping server keeps serving a client that is idle or always has requests in flight, in milliseconds. */
 const LEAVING_MS = 100;

@@ -1,7 +1,7 @@
 import { createHash, randomInt } from 'node:crypto';
 import { brotliDecompressSync } from 'node:zlib';
 import { ScriptOverLimit } from '@smalti/keyspace';
-import type { Protocol } from '../resp/reply.ts';
+import type { Protocol } from '../resp/protocol/reply.ts';
 import { LUA_BINARY, PAUSABLE_LUA_BINARY } from './generated/lua-binary.ts';
 import { PRELUDE } from './prelude.ts';
 import { HEAD_BYTES, replyBytes, Tag, writeReply, writeWord } from './reply-bytes.ts';

@@ -8,7 +8,7 @@ import {
   type ScriptHost,
   ScriptOverLimit,
 } from '@smalti/keyspace';
-import { failure } from '../resp/reply.ts';
+import { failure } from '../resp/protocol/reply.ts';
 import { FUEL_PER_SLICE, Interpreter, type LuaHost } from './interpreter.ts';
 import { ScriptClient } from './script-client.ts';
 

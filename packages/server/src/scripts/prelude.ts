@@ -1,4 +1,4 @@
-import { CALL_AGAIN } from '../resp/commands/scan-index.ts';
+import { CALL_AGAIN } from '../resp/execution/scan-index.ts';
 
 /**
  * The Lua code that runs once in each interpreter, before its globals become read-only. It provides the `redis` table of Redis 7.0, keeps

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { createServer, type Server } from 'node:tls';
 import type { NodeTls } from '@smalti/node/internal';
-import { turnAway } from './turn-away.ts';
+import { turnAway } from './refuse-connection.ts';
 
 /** The first byte of a TLS handshake. */
 const HANDSHAKE = 0x16;

@@ -10,10 +10,10 @@ import {
   percentOf,
   textOf,
 } from '../../src/dashboard/browser/bytes.ts';
-import { summaryOf } from '../../src/dashboard/browser/condition.ts';
-import { elsewhere } from '../../src/dashboard/browser/elsewhere.ts';
-import { bytes, duration, milliseconds } from '../../src/dashboard/browser/figures.ts';
+import { bytes, duration, milliseconds } from '../../src/dashboard/browser/format.ts';
+import { summaryOf } from '../../src/dashboard/browser/health.ts';
 import { eventsOf, latencyOf, Rates } from '../../src/dashboard/browser/history.ts';
+import { elsewhere } from '../../src/dashboard/browser/other-dashboards.ts';
 
 const report = (id: string, more: Partial<NodeReport> = {}): NodeReport =>
   ({

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { matchesGlob, matchesKey } from '../../src/resp/commands/glob.ts';
+import { matchesGlob, matchesKey } from '../../src/resp/arguments/glob.ts';
 
 describe('matchesGlob', () => {
   it.each([

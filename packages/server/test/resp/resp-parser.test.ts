@@ -1,7 +1,7 @@
 import { encodeCommand } from '@smalti/config/resp-client';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { ProtocolError, RespParser } from '../../src/resp/resp-parser.ts';
+import { ProtocolError, RespParser } from '../../src/resp/protocol/resp-parser.ts';
 
 const limits = { maxBulkBytes: 1_000, maxArguments: 100, maxRequestBytes: 5_000 };
 const text = fc.uint8Array({ maxLength: 20 }).map((bytes) => Buffer.from(bytes).toString('latin1'));

@@ -1,7 +1,7 @@
 import type { ClusterView, MemberView, Misfortune } from '@smalti/node/view';
-import { type Asked, ask } from './ask.ts';
-import type { Condition } from './condition.ts';
-import { type Question, question } from './question.ts';
+import { type Question, question } from './confirm-dialog.ts';
+import type { Condition } from './health.ts';
+import { type Asked, ask } from './requests.ts';
 
 /** An action and the label of its button. */
 export interface Action {

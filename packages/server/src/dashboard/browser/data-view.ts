@@ -1,11 +1,11 @@
 import type { EntryView, KeyContent, KeyPage, KeySummary } from '@smalti/node/view';
 import type { Action } from './actions.ts';
-import { ask, knownToken } from './ask.ts';
 import { draftOf, dumpOf, jsonOf, latin1Of, nameOf, percentOf, textOf } from './bytes.ts';
+import { question } from './confirm-dialog.ts';
 import { button, byId, make, setText } from './dom.ts';
-import { bytes, count, duration } from './figures.ts';
+import { bytes, count, duration } from './format.ts';
 import { showActions } from './node-row.ts';
-import { question } from './question.ts';
+import { ask, knownToken } from './requests.ts';
 
 const search = byId<HTMLFormElement>('search');
 const keys = byId('keys');

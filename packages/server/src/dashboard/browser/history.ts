@@ -1,5 +1,5 @@
 import type { ClusterView, EventReport } from '@smalti/node/view';
-import { milliseconds } from './figures.ts';
+import { milliseconds } from './format.ts';
 
 /** Equal events within this many milliseconds count as one, because the clocks of the nodes differ slightly. */
 const TOGETHER_MS = 5_000;

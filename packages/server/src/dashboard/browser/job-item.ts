@@ -2,7 +2,7 @@ import type { Excerpt, JobSummary } from '@smalti/node/view';
 import type { Action } from './actions.ts';
 import { jsonOf } from './bytes.ts';
 import { make, setText } from './dom.ts';
-import { bytes, counted, dateTime, relative } from './figures.ts';
+import { bytes, counted, dateTime, relative } from './format.ts';
 import { showActions } from './node-row.ts';
 
 /** One job in a list: a summary line that expands to show the job's data, its error and its actions. */

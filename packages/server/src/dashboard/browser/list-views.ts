@@ -9,7 +9,7 @@ import type {
 } from '@smalti/node/view';
 import { shownName } from './bytes.ts';
 import { byId, setText } from './dom.ts';
-import { bytes, count, counted, dateTime, duration, perSecond, relative } from './figures.ts';
+import { bytes, count, counted, dateTime, duration, perSecond, relative } from './format.ts';
 import { type Cell, type Column, LiveTable } from './live-table.ts';
 import { Pager } from './pager.ts';
 import { pauseOf, queueLink, workersOf } from './queue-facts.ts';

@@ -1,13 +1,13 @@
 import type { ClusterView } from '@smalti/node/view';
 import { clusterActions } from './actions.ts';
-import { ask, keepToken, knownToken, takeTokenFromAddress } from './ask.ts';
-import { summaryOf } from './condition.ts';
+import { question } from './confirm-dialog.ts';
 import { arrange, byId, make, setText } from './dom.ts';
-import { elsewhere, type Place } from './elsewhere.ts';
+import { summaryOf } from './health.ts';
 import { attentionPager, showAttentionFailure } from './list-views.ts';
 import { NodeRow, showActions } from './node-row.ts';
+import { elsewhere, type Place } from './other-dashboards.ts';
 import { showBackups, showCheckpoints, showDistances, showEvents, showPlugins } from './panels.ts';
-import { question } from './question.ts';
+import { ask, keepToken, knownToken, takeTokenFromAddress } from './requests.ts';
 import { type Route, route } from './router.ts';
 import { showTraffic } from './traffic.ts';
 

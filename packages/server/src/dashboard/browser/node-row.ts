@@ -1,9 +1,9 @@
 import type { CatchUpReport, ClusterView, MemberView } from '@smalti/node/view';
 import { type Action, actionsOf } from './actions.ts';
-import { knownToken } from './ask.ts';
-import { type Condition, conditionOf } from './condition.ts';
 import { arrange, button, make, setText } from './dom.ts';
-import { bytes, count, duration, list, milliseconds } from './figures.ts';
+import { bytes, count, duration, list, milliseconds } from './format.ts';
+import { type Condition, conditionOf } from './health.ts';
+import { knownToken } from './requests.ts';
 
 /** A lag of up to this many entries is not shown, because the nodes are not sampled at the same moment. */
 const MAX_HIDDEN_LAG_ENTRIES = 50;

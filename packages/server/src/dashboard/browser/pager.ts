@@ -1,6 +1,6 @@
 import type { Listing } from '@smalti/node/view';
-import { ask } from './ask.ts';
 import { button, byId, make, setText } from './dom.ts';
+import { ask } from './requests.ts';
 
 /** Loads the current page of a listing, and provides the buttons for the previous and the next page. */
 export class Pager<Page extends Listing> {

@@ -1,6 +1,6 @@
 import type { BackupReport, CheckpointReport, ClusterView } from '@smalti/node/view';
 import { arrange, byId, make, setText } from './dom.ts';
-import { bytes, count, duration, milliseconds } from './figures.ts';
+import { bytes, count, duration, milliseconds } from './format.ts';
 import { eventsOf } from './history.ts';
 
 /** With more nodes than this, the table shows only the leader's row. */

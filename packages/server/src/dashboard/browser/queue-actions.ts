@@ -1,9 +1,9 @@
 import type { JobState, JobSummary, JobsChanged, Named, QueueSummary } from '@smalti/node/view';
 import type { Action } from './actions.ts';
-import { ask, knownToken } from './ask.ts';
 import { shownName } from './bytes.ts';
-import { counted } from './figures.ts';
-import { type Question, question } from './question.ts';
+import { type Question, question } from './confirm-dialog.ts';
+import { counted } from './format.ts';
+import { ask, knownToken } from './requests.ts';
 
 /** A bulk action on jobs stops after this long, and the dialog offers to continue. */
 const CHANGE_MS = 30_000;

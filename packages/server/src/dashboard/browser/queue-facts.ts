@@ -1,6 +1,6 @@
 /** The address of a queue's page, and the texts that describe a queue on several pages. */
 import type { QueueLimitsView, QueueSummary, Rate } from '@smalti/node/view';
-import { bytes, count, counted, dateTime, duration, exactDuration, relative } from './figures.ts';
+import { bytes, count, counted, dateTime, duration, exactDuration, relative } from './format.ts';
 
 /** Returns the address of a queue's page. @param selection a state, or the id of a job. */
 export function queueLink({ encodedName }: Pick<QueueSummary, 'encodedName'>, selection = 'waiting'): string {

@@ -2,7 +2,7 @@
 import type { JobListing, JobState, QueueSummary } from '@smalti/node/view';
 import { shownName } from './bytes.ts';
 import { arrange, byId, make, setText } from './dom.ts';
-import { count, counted, perSecond } from './figures.ts';
+import { count, counted, perSecond } from './format.ts';
 import { JobItem } from './job-item.ts';
 import { showActions } from './node-row.ts';
 import { Pager } from './pager.ts';

@@ -2,7 +2,7 @@ import { showKeys } from './data-view.ts';
 import { byId } from './dom.ts';
 import { lockPager, queuePager, schedulePager } from './list-views.ts';
 import { loadQueue } from './queue-view.ts';
-import { loadStoredSchedules } from './stored-view.ts';
+import { loadStoredSchedules } from './stored-schedules-view.ts';
 
 /** A page of the dashboard. */
 export interface Route {

@@ -2,7 +2,7 @@ import type { Excerpt, QueueSummary, RunSummary, ScheduleFacts } from '@smalti/n
 import type { Action } from './actions.ts';
 import { shownName } from './bytes.ts';
 import { make, setText } from './dom.ts';
-import { count, dateTime, relative } from './figures.ts';
+import { count, dateTime, relative } from './format.ts';
 import { excerptBlock } from './job-item.ts';
 import { type Cell, LiveTable } from './live-table.ts';
 import { showActions } from './node-row.ts';

@@ -1,6 +1,6 @@
 import type { ClusterView } from '@smalti/node/view';
 import { byId, make, setText } from './dom.ts';
-import { count } from './figures.ts';
+import { count } from './format.ts';
 import { latencyOf, Rates } from './history.ts';
 
 /** The number of seconds shown, and the height of the busiest second in tiles. */

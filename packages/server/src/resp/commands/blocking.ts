@@ -1,13 +1,13 @@
 import type { KvResult } from '@smalti/keyspace';
-import { array, bulk, double, failure, nil, nullArray } from '../reply.ts';
-import { type Call, type Render, type RespCommand, word } from './command.ts';
+import { parseSeveral } from '../arguments/multi-key-pop.ts';
+import { parseScore } from '../arguments/scores.ts';
+import { SYNTAX } from '../arguments/set-options.ts';
+import { type Taking, take } from '../execution/blocking-pop.ts';
+import type { Refill } from '../execution/undo-pop.ts';
+import { array, bulk, double, failure, nil, nullArray } from '../protocol/reply.ts';
+import { type Call, type Render, type RespCommand, word } from '../state/command.ts';
 import { type Side, sideOf, takenWithKey } from './lists.ts';
-import type { Refill } from './put-back.ts';
-import { parseScore } from './scores.ts';
-import { SYNTAX } from './set-options.ts';
-import { parseSeveral } from './several-keys.ts';
 import { membersWithKey } from './sorted-sets.ts';
-import { type Taking, take } from './waiting.ts';
 
 const lists = { group: 'list', since: 3 } as const;
 const sortedSets = { group: 'sorted-set', since: 3 } as const;

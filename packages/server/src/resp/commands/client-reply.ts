@@ -1,7 +1,7 @@
-import { failure, OK } from '../reply.ts';
-import { word } from './command.ts';
-import { SYNTAX } from './set-options.ts';
-import type { Subcommand } from './subcommands.ts';
+import { SYNTAX } from '../arguments/set-options.ts';
+import type { Subcommand } from '../arguments/subcommands.ts';
+import { failure, OK } from '../protocol/reply.ts';
+import { word } from '../state/command.ts';
 
 /** `CLIENT REPLY`. The reply queue drops the replies. Published messages and the confirmations of subscriptions are always sent. */
 export const clientReply: Subcommand = {

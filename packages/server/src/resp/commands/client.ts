@@ -1,10 +1,10 @@
-import type { ConnectionState } from '../connection-state.ts';
-import { bulk, failure, integer, nil, OK, verbatim } from '../reply.ts';
-import { type Arguments, parsing, reject, toInteger } from './arguments.ts';
+import { type Arguments, parsing, reject, toInteger } from '../arguments/arguments.ts';
+import { SYNTAX } from '../arguments/set-options.ts';
+import { subcommands } from '../arguments/subcommands.ts';
+import { bulk, failure, integer, nil, OK, verbatim } from '../protocol/reply.ts';
+import { type Call, type RespCommand, word } from '../state/command.ts';
+import type { ConnectionState } from '../state/connection-state.ts';
 import { clientReply } from './client-reply.ts';
-import { type Call, type RespCommand, word } from './command.ts';
-import { SYNTAX } from './set-options.ts';
-import { subcommands } from './subcommands.ts';
 
 /** The only user. */
 export const USER = 'default';

@@ -1,13 +1,13 @@
 import { type KvQuery, parseInteger } from '@smalti/keyspace';
-import { failure } from '../reply.ts';
-import { submit } from './calls.ts';
-import { type Call, type RespCommand, word } from './command.ts';
-import { NOT_AN_INTEGER, toNatural } from './integers.ts';
-import { parseRangeOptions } from './ranges.ts';
-import { askList } from './reads.ts';
-import { parseScore } from './scores.ts';
-import { SYNTAX } from './set-options.ts';
-import { ARRAY, COUNT, PAIRED_SCORES } from './shapes.ts';
+import { NOT_AN_INTEGER, toNatural } from '../arguments/integers.ts';
+import { parseRangeOptions } from '../arguments/ranges.ts';
+import { parseScore } from '../arguments/scores.ts';
+import { SYNTAX } from '../arguments/set-options.ts';
+import { askList } from '../execution/reads.ts';
+import { submit } from '../execution/writes.ts';
+import { failure } from '../protocol/reply.ts';
+import { ARRAY, COUNT, PAIRED_SCORES } from '../protocol/shapes.ts';
+import { type Call, type RespCommand, word } from '../state/command.ts';
 
 const group = { group: 'sorted-set', since: 3 } as const;
 const none = [0, 0, 0] as const;

@@ -1,12 +1,12 @@
 import { type KvPlainCommand, normalizeEventFlags } from '@smalti/keyspace';
-import type { ConnectionState } from '../connection-state.ts';
-import { bulk, failure, map, OK } from '../reply.ts';
-import { MAX_SLOW_LOG_LENGTH } from '../slow-log.ts';
-import { submit } from './calls.ts';
-import { ALL_BYTES, type Call, type RespCommand, word } from './command.ts';
-import { matchesGlob } from './glob.ts';
-import { SYNTAX } from './set-options.ts';
-import { subcommands } from './subcommands.ts';
+import { matchesGlob } from '../arguments/glob.ts';
+import { SYNTAX } from '../arguments/set-options.ts';
+import { subcommands } from '../arguments/subcommands.ts';
+import { submit } from '../execution/writes.ts';
+import { bulk, failure, map, OK } from '../protocol/reply.ts';
+import { ALL_BYTES, type Call, type RespCommand, word } from '../state/command.ts';
+import type { ConnectionState } from '../state/connection-state.ts';
+import { MAX_SLOW_LOG_LENGTH } from '../state/slow-log.ts';
 
 /** A Redis setting. */
 interface Parameter {

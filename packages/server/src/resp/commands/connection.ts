@@ -1,8 +1,8 @@
-import { array, bulk, failure, integer, map, OK, type Protocol, simple } from '../reply.ts';
+import { SYNTAX } from '../arguments/set-options.ts';
+import { array, bulk, failure, integer, map, OK, type Protocol, simple } from '../protocol/reply.ts';
+import { type Call, type RespCommand, word, wrongArity } from '../state/command.ts';
+import { REDIS_VERSION } from '../state/info-text.ts';
 import { BAD_NAME, isName, USER } from './client.ts';
-import { type Call, type RespCommand, word, wrongArity } from './command.ts';
-import { REDIS_VERSION } from './info.ts';
-import { SYNTAX } from './set-options.ts';
 
 const NO_PASSWORD =
   'ERR AUTH <password> called without any password configured for the default user. ' +

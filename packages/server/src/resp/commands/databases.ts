@@ -1,11 +1,11 @@
 import { isDatabase, parseInteger } from '@smalti/keyspace';
-import { failure, OK } from '../reply.ts';
-import { submit } from './calls.ts';
-import { ALL_BYTES, type Call, type RespCommand, word } from './command.ts';
-import { NOT_AN_INTEGER } from './integers.ts';
-import { readMachine } from './reads.ts';
-import { refuseVersion } from './refuse-command.ts';
-import { SYNTAX } from './set-options.ts';
+import { NOT_AN_INTEGER } from '../arguments/integers.ts';
+import { SYNTAX } from '../arguments/set-options.ts';
+import { readMachine } from '../execution/reads.ts';
+import { refuseVersion } from '../execution/refusals.ts';
+import { submit } from '../execution/writes.ts';
+import { failure, OK } from '../protocol/reply.ts';
+import { ALL_BYTES, type Call, type RespCommand, word } from '../state/command.ts';
 
 /** The state machine version that added databases 1 to 15. */
 const DATABASES_SINCE = 4;

@@ -1,10 +1,16 @@
 import { type KvExpireIf, type KvInteger, type KvPlainCommand, parseInteger } from '@smalti/keyspace';
 import { timeOf } from '@smalti/node/internal';
-import { failure, integer } from '../reply.ts';
-import { submit } from './calls.ts';
-import { type Call, type RespCommand, word } from './command.ts';
-import { expiringBy, invalidExpiry, NOT_AN_INTEGER, toMilliseconds, type Unit } from './integers.ts';
-import { ask } from './reads.ts';
+import {
+  expiringBy,
+  invalidExpiry,
+  NOT_AN_INTEGER,
+  toMilliseconds,
+  type Unit,
+} from '../arguments/integers.ts';
+import { ask } from '../execution/reads.ts';
+import { submit } from '../execution/writes.ts';
+import { failure, integer } from '../protocol/reply.ts';
+import { type Call, type RespCommand, word } from '../state/command.ts';
 
 const one = { keys: [1, 1, 1], group: 'generic' } as const;
 const write = ['write', 'fast'];

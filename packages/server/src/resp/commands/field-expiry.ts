@@ -1,10 +1,10 @@
 import { timeOf } from '@smalti/node/internal';
-import { array, integer } from '../reply.ts';
-import { type Arguments, parsing, reject } from './arguments.ts';
-import { submit } from './calls.ts';
-import { type Call, type Render, type RespCommand, word } from './command.ts';
-import { expiringBy, type Unit } from './integers.ts';
-import { ask } from './reads.ts';
+import { type Arguments, parsing, reject } from '../arguments/arguments.ts';
+import { expiringBy, type Unit } from '../arguments/integers.ts';
+import { ask } from '../execution/reads.ts';
+import { submit } from '../execution/writes.ts';
+import { array, integer } from '../protocol/reply.ts';
+import { type Call, type Render, type RespCommand, word } from '../state/command.ts';
 
 const one = { keys: [1, 1, 1], group: 'hash', since: 6 } as const;
 const UNITS = [

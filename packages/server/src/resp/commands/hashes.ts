@@ -1,11 +1,11 @@
 import { parseInteger } from '@smalti/keyspace';
-import { failure, integer, OK } from '../reply.ts';
-import { onlyValue, submit } from './calls.ts';
-import { type Call, type RespCommand, word, wrongArity } from './command.ts';
-import { NOT_AN_INTEGER } from './integers.ts';
-import { ask, askList, readMachine } from './reads.ts';
-import { decimalIncrement } from './scores.ts';
-import { MAP } from './shapes.ts';
+import { NOT_AN_INTEGER } from '../arguments/integers.ts';
+import { decimalIncrement } from '../arguments/scores.ts';
+import { ask, askList, readMachine } from '../execution/reads.ts';
+import { onlyValue, submit } from '../execution/writes.ts';
+import { failure, integer, OK } from '../protocol/reply.ts';
+import { MAP } from '../protocol/shapes.ts';
+import { type Call, type RespCommand, word, wrongArity } from '../state/command.ts';
 
 const one = { keys: [1, 1, 1], group: 'hash', since: 3 } as const;
 

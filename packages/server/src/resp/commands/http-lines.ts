@@ -1,5 +1,5 @@
-import { failure } from '../reply.ts';
-import type { Call } from './command.ts';
+import { failure } from '../protocol/reply.ts';
+import type { Call } from '../state/command.ts';
 
 /**
  * An HTTP request, including its body, would be parsed as inline commands, so a web page could send commands to any node that the

@@ -1,17 +1,17 @@
 import { randomInt } from 'node:crypto';
 import { isKeyType, type KvMachine, MAX_DIRECT_STEPS, redisEncodingOf } from '@smalti/keyspace';
-import { array, bulk, failure, nil, type Reply, simple } from '../reply.ts';
-import { type Arguments, parsing, reject } from './arguments.ts';
-import { submit } from './calls.ts';
-import { type Call, type RespCommand, unknownSubcommand, word, wrongArity } from './command.ts';
+import { type Arguments, parsing, reject } from '../arguments/arguments.ts';
+import { isEveryKey, matchesKey } from '../arguments/glob.ts';
+import { cursorOf, pageHead, parseScanOptions, type ScanOptions } from '../arguments/scan-options.ts';
+import { SYNTAX } from '../arguments/set-options.ts';
+import { ask, readMachine, streamedList } from '../execution/reads.ts';
+import { refuseVersion } from '../execution/refusals.ts';
+import { withScanIndex } from '../execution/scan-index.ts';
+import { submit } from '../execution/writes.ts';
+import { array, bulk, failure, nil, type Reply, simple } from '../protocol/reply.ts';
+import { ARRAY, COUNT } from '../protocol/shapes.ts';
+import { type Call, type RespCommand, unknownSubcommand, word, wrongArity } from '../state/command.ts';
 import { parseDatabase, SAME_KEY } from './databases.ts';
-import { isEveryKey, matchesKey } from './glob.ts';
-import { ask, readMachine, streamedList } from './reads.ts';
-import { refuseVersion } from './refuse-command.ts';
-import { withScanIndex } from './scan-index.ts';
-import { cursorOf, pageHead, parseScanOptions, type ScanOptions } from './scan-options.ts';
-import { SYNTAX } from './set-options.ts';
-import { ARRAY, COUNT } from './shapes.ts';
 
 const none = [0, 0, 0] as const;
 

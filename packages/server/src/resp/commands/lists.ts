@@ -1,12 +1,12 @@
 import { type KvInteger, parseInteger } from '@smalti/keyspace';
-import { array, bulk, failure, integer, nil, nullArray } from '../reply.ts';
-import { onlyValue, submit } from './calls.ts';
-import { type Call, type Render, type RespCommand, word, wrongArity } from './command.ts';
-import { NOT_AN_INTEGER, toNatural } from './integers.ts';
-import { ask, askList } from './reads.ts';
-import { SYNTAX } from './set-options.ts';
-import { parseSeveral } from './several-keys.ts';
-import { arrayOf, firstOf, type Item } from './shapes.ts';
+import { NOT_AN_INTEGER, toNatural } from '../arguments/integers.ts';
+import { parseSeveral } from '../arguments/multi-key-pop.ts';
+import { SYNTAX } from '../arguments/set-options.ts';
+import { ask, askList } from '../execution/reads.ts';
+import { onlyValue, submit } from '../execution/writes.ts';
+import { array, bulk, failure, integer, nil, nullArray } from '../protocol/reply.ts';
+import { arrayOf, firstOf, type Item } from '../protocol/shapes.ts';
+import { type Call, type Render, type RespCommand, word, wrongArity } from '../state/command.ts';
 
 const one = { keys: [1, 1, 1], group: 'list', since: 3 } as const;
 const two = { keys: [1, 2, 1], group: 'list', since: 3 } as const;

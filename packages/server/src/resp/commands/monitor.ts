@@ -1,9 +1,9 @@
 import { calendarTimeOf } from '@smalti/node/internal';
-import { redact } from '../redact.ts';
-import { array, bulk, failure, integer, OK, simple } from '../reply.ts';
-import type { SlowCommand } from '../slow-log.ts';
-import type { Call, RespCommand } from './command.ts';
-import { subcommands } from './subcommands.ts';
+import { subcommands } from '../arguments/subcommands.ts';
+import { array, bulk, failure, integer, OK, simple } from '../protocol/reply.ts';
+import type { Call, RespCommand } from '../state/command.ts';
+import { redact } from '../state/redact.ts';
+import type { SlowCommand } from '../state/slow-log.ts';
 
 /** A line of `MONITOR` shows about this many bytes of a request, so that a large one cannot stall the node. */
 const MAX_SHOWN_BYTES = 16 * 1024;

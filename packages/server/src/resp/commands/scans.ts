@@ -1,13 +1,13 @@
 import { type KvMachine, type KvQuery, type KvResult, type KvStream, MemberScans } from '@smalti/keyspace';
-import { bulk, double, failure, type Reply, sharing } from '../reply.ts';
-import { rendererOf } from './calls.ts';
-import type { Call, RespCommand } from './command.ts';
-import { matchesKey } from './glob.ts';
-import { readMachine } from './reads.ts';
-import { withScanIndex } from './scan-index.ts';
-import { INVALID_CURSOR, pageHead, parseScanOptions } from './scan-options.ts';
-import { SYNTAX } from './set-options.ts';
-import { itemsOf } from './shapes.ts';
+import { matchesKey } from '../arguments/glob.ts';
+import { INVALID_CURSOR, pageHead, parseScanOptions } from '../arguments/scan-options.ts';
+import { SYNTAX } from '../arguments/set-options.ts';
+import { readMachine } from '../execution/reads.ts';
+import { withScanIndex } from '../execution/scan-index.ts';
+import { rendererOf } from '../execution/writes.ts';
+import { bulk, double, failure, type Reply, sharing } from '../protocol/reply.ts';
+import { itemsOf } from '../protocol/shapes.ts';
+import type { Call, RespCommand } from '../state/command.ts';
 
 type Type = 'hash' | 'set' | 'zset';
 

@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto';
 import { parseInteger } from '@smalti/keyspace';
-import { array, failure, integer } from '../reply.ts';
-import { toResp2 } from '../resp-tokens.ts';
-import { submit } from './calls.ts';
-import { type Call, type RespCommand, word } from './command.ts';
-import { NOT_AN_INTEGER } from './integers.ts';
-import { ask } from './reads.ts';
-import { subcommands } from './subcommands.ts';
+import { NOT_AN_INTEGER } from '../arguments/integers.ts';
+import { subcommands } from '../arguments/subcommands.ts';
+import { ask } from '../execution/reads.ts';
+import { submit } from '../execution/writes.ts';
+import { array, failure, integer } from '../protocol/reply.ts';
+import { toResp2 } from '../protocol/resp-tokens.ts';
+import { type Call, type RespCommand, word } from '../state/command.ts';
 
 const SHA_LENGTH = 40;
 const NO_SCRIPT = failure('NOSCRIPT No matching script. Please use EVAL.');

@@ -1,11 +1,22 @@
 import { calendarTimeOf, type KvService, timeOf } from '@smalti/node/internal';
 import type { MemberStatus } from '@smalti/raft';
-import { array, bulk, failure, integer, map, nil, type Protocol, set, simple, verbatim } from '../reply.ts';
-import { type Arguments, parsing, reject } from './arguments.ts';
-import { type Call, fitsArity, type RespCommand, word } from './command.ts';
-import { hasKeys, keysOf } from './command-keys.ts';
-import { infoText } from './info.ts';
-import { subcommands } from './subcommands.ts';
+import { type Arguments, parsing, reject } from '../arguments/arguments.ts';
+import { hasKeys, keysOf } from '../arguments/command-keys.ts';
+import { subcommands } from '../arguments/subcommands.ts';
+import {
+  array,
+  bulk,
+  failure,
+  integer,
+  map,
+  nil,
+  type Protocol,
+  set,
+  simple,
+  verbatim,
+} from '../protocol/reply.ts';
+import { type Call, fitsArity, type RespCommand, word } from '../state/command.ts';
+import { infoText } from '../state/info-text.ts';
 
 type Table = ReadonlyMap<string, RespCommand>;
 

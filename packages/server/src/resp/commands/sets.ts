@@ -1,12 +1,12 @@
 import { parseInteger } from '@smalti/keyspace';
-import { failure, integer } from '../reply.ts';
-import { seed } from './by-chance.ts';
-import { inShape, onlyValue, submit } from './calls.ts';
-import { type Call, type RespCommand, word } from './command.ts';
-import { NOT_AN_INTEGER, toNatural } from './integers.ts';
-import { ask, askList } from './reads.ts';
-import { SYNTAX } from './set-options.ts';
-import { arrayOf, COUNT, SET } from './shapes.ts';
+import { NOT_AN_INTEGER, toNatural } from '../arguments/integers.ts';
+import { SYNTAX } from '../arguments/set-options.ts';
+import { ask, askList } from '../execution/reads.ts';
+import { inShape, onlyValue, submit } from '../execution/writes.ts';
+import { failure, integer } from '../protocol/reply.ts';
+import { arrayOf, COUNT, SET } from '../protocol/shapes.ts';
+import { type Call, type RespCommand, word } from '../state/command.ts';
+import { seed } from './random-members.ts';
 
 const one = { keys: [1, 1, 1], group: 'set', since: 3 } as const;
 const several = { keys: [1, -1, 1], group: 'set', since: 3 } as const;

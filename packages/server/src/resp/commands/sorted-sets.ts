@@ -1,14 +1,14 @@
-import { array, bulk, double, nullArray } from '../reply.ts';
-import { inShape, submit } from './calls.ts';
-import { type Call, type Render, type RespCommand, word } from './command.ts';
-import { toNatural } from './integers.ts';
-import { type By, parseRange, parseRangeOptions, type RangeCommand } from './ranges.ts';
-import { ask, askList } from './reads.ts';
-import { parseScore } from './scores.ts';
-import { SYNTAX } from './set-options.ts';
-import { parseSeveral } from './several-keys.ts';
-import { ARRAY, arrayOf, FLAT_SCORES, PAIRED_SCORES, scoreOrNil } from './shapes.ts';
-import { NO_FLOAT, parseZadd } from './zadd.ts';
+import { toNatural } from '../arguments/integers.ts';
+import { parseSeveral } from '../arguments/multi-key-pop.ts';
+import { type By, parseRange, parseRangeOptions, type RangeCommand } from '../arguments/ranges.ts';
+import { parseScore } from '../arguments/scores.ts';
+import { SYNTAX } from '../arguments/set-options.ts';
+import { NO_FLOAT, parseZadd } from '../arguments/zadd-options.ts';
+import { ask, askList } from '../execution/reads.ts';
+import { inShape, submit } from '../execution/writes.ts';
+import { array, bulk, double, nullArray } from '../protocol/reply.ts';
+import { ARRAY, arrayOf, FLAT_SCORES, PAIRED_SCORES, scoreOrNil } from '../protocol/shapes.ts';
+import { type Call, type Render, type RespCommand, word } from '../state/command.ts';
 
 const one = { keys: [1, 1, 1], group: 'sorted-set', since: 3 } as const;
 const SCORES = arrayOf(scoreOrNil);

@@ -1,12 +1,12 @@
 import type { KvInteger, StreamId } from '@smalti/keyspace';
 import { timeOf } from '@smalti/node/internal';
-import { array, simple } from '../reply.ts';
-import { type Arguments, parsing, reject, toCount, toInteger } from './arguments.ts';
-import { inShape, submit } from './calls.ts';
-import { type Call, type RespCommand, unknownSubcommand, word, wrongArity } from './command.ts';
-import { NESTED } from './nested.ts';
-import { askList } from './reads.ts';
-import { parseId, toEnd, toId, toIdOrExtreme, toStart } from './stream-ids.ts';
+import { type Arguments, parsing, reject, toCount, toInteger } from '../arguments/arguments.ts';
+import { parseId, toEnd, toId, toIdOrExtreme, toStart } from '../arguments/stream-ids.ts';
+import { askList } from '../execution/reads.ts';
+import { inShape, submit } from '../execution/writes.ts';
+import { NESTED } from '../protocol/nested.ts';
+import { array, simple } from '../protocol/reply.ts';
+import { type Call, type RespCommand, unknownSubcommand, word, wrongArity } from '../state/command.ts';
 import { streams } from './streams.ts';
 
 /** The default numbers of entries of `XAUTOCLAIM` and of `XINFO STREAM … FULL`. */

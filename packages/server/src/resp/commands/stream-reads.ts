@@ -1,13 +1,13 @@
 import type { KvMachine, StreamId } from '@smalti/keyspace';
-import { failure, nullArray, type Reply } from '../reply.ts';
-import { type Arguments, parsing, reject, toCount } from './arguments.ts';
-import { inShape } from './calls.ts';
-import type { Call, RespCommand } from './command.ts';
-import { NESTED } from './nested.ts';
-import { askList, listReply, readMachine } from './reads.ts';
-import { toId } from './stream-ids.ts';
+import { type Arguments, parsing, reject, toCount } from '../arguments/arguments.ts';
+import { toId } from '../arguments/stream-ids.ts';
+import { MAX_TIMER_MS, type Taking, take } from '../execution/blocking-pop.ts';
+import { askList, listReply, readMachine } from '../execution/reads.ts';
+import { inShape } from '../execution/writes.ts';
+import { NESTED } from '../protocol/nested.ts';
+import { failure, nullArray, type Reply } from '../protocol/reply.ts';
+import type { Call, RespCommand } from '../state/command.ts';
 import { streams } from './streams.ts';
-import { MAX_TIMER_MS, type Taking, take } from './waiting.ts';
 
 /** A blocked `XREAD` without `COUNT` returns at most this many entries of each stream, as in Redis. */
 const WOKEN_COUNT = 1_000;

@@ -1,12 +1,12 @@
 import { type KvInteger, parseInteger } from '@smalti/keyspace';
-import { failure, integer } from '../reply.ts';
-import { submit } from './calls.ts';
-import { type Call, type RespCommand, word, wrongArity } from './command.ts';
-import { expiringBy, NOT_AN_INTEGER, parseLifetime, type Unit } from './integers.ts';
-import { ask, askList } from './reads.ts';
-import { refuseVersion } from './refuse-command.ts';
-import { decimalIncrement } from './scores.ts';
-import { ExpiryOptions, parseSetOptions, SYNTAX } from './set-options.ts';
+import { expiringBy, NOT_AN_INTEGER, parseLifetime, type Unit } from '../arguments/integers.ts';
+import { decimalIncrement } from '../arguments/scores.ts';
+import { ExpiryOptions, parseSetOptions, SYNTAX } from '../arguments/set-options.ts';
+import { ask, askList } from '../execution/reads.ts';
+import { refuseVersion } from '../execution/refusals.ts';
+import { submit } from '../execution/writes.ts';
+import { failure, integer } from '../protocol/reply.ts';
+import { type Call, type RespCommand, word, wrongArity } from '../state/command.ts';
 
 const one = { keys: [1, 1, 1], group: 'string' } as const;
 const MIN = -(2n ** 63n);

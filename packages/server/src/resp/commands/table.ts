@@ -1,10 +1,11 @@
-import { failure } from '../reply.ts';
+import { NO_AUTH, refusalOf } from '../execution/refusals.ts';
+import { unsupportedCommand } from '../execution/unsupported.ts';
+import { failure } from '../protocol/reply.ts';
+import { type Call, type ClientCall, type RespCommand, word } from '../state/command.ts';
 import { bitCommands } from './bits.ts';
 import { blockingCommands } from './blocking.ts';
-import { chanceCommands } from './by-chance.ts';
 import { clientCommand } from './client.ts';
 import { combinedScoreCommands } from './combined-scores.ts';
-import { type Call, type ClientCall, type RespCommand, word } from './command.ts';
 import { configCommand } from './config.ts';
 import { connectionCommands } from './connection.ts';
 import { databaseCommands } from './databases.ts';
@@ -16,7 +17,7 @@ import { keyspaceCommands } from './keyspace.ts';
 import { listCommands } from './lists.ts';
 import { feedMonitors, monitorCommands } from './monitor.ts';
 import { pubsubCommands, refuseWhileSubscribed } from './pubsub.ts';
-import { NO_AUTH, refusalOf } from './refuse-command.ts';
+import { chanceCommands } from './random-members.ts';
 import { scanCommands } from './scans.ts';
 import { scriptCommands } from './scripts.ts';
 import { notePurpose, sentinelCommand } from './sentinel.ts';
@@ -30,7 +31,6 @@ import { streamReadCommands } from './stream-reads.ts';
 import { streamCommands } from './streams.ts';
 import { stringCommands } from './strings.ts';
 import { queue, spoil, transactionCommands } from './transactions.ts';
-import { unsupportedCommand } from './unsupported.ts';
 
 /** Commands by their names, in lower case. */
 export const TABLE: ReadonlyMap<string, RespCommand> = new Map(

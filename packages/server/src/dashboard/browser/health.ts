@@ -1,0 +1,124 @@
+import type { BackupReport, ClusterView, MemberView, RehearsedNode } from '@smalti/node/view';
+import { count, duration, list } from './format.ts';
+
+/** The state of one node, as the dashboard labels it. */
+export type Condition =
+  | 'leader'
+  | 'follower'
+  | 'catching up'
+  | 'offline'
+  | 'unreachable'
+  | 'away'
+  | 'killed'
+  | 'paused'
+  | 'cut off'
+  | 'blank';
+
+/** The headline that summarizes the cluster's health. */
+export interface Summary {
+  readonly isWell: boolean;
+  readonly title: string;
+  readonly more: string;
+}
+
+const STRUCK: Readonly<Record<RehearsedNode['state'], Condition | null>> = {
+  runs: null,
+  ended: 'killed',
+  paused: 'paused',
+  'cut-off': 'cut off',
+};
+
+export function conditionOf(view: ClusterView, { id, role, preference, report }: MemberView): Condition {
+  const struck = view.rehearsal?.nodes.find((node) => node.id === id);
+  const why = struck === undefined ? null : STRUCK[struck.state];
+  if (why !== null) return why;
+  // Observers come and go, and the group never waits for one.
+  if (report === null) return role === 'learner' && preference === 'observer' ? 'away' : 'unreachable';
+  if (role === 'blank') return 'blank';
+  if (report.catchUp !== null && report.catchUp.outcome === null) return 'catching up';
+  if (!report.online) return 'offline';
+  return report.role === 'leader' ? 'leader' : 'follower';
+}
+
+export function summaryOf(view: ClusterView): Summary {
+  const conditions = view.members.map((member) => [member, conditionOf(view, member)] as const);
+  const are = (...wanted: readonly Condition[]): string[] =>
+    conditions.filter(([, condition]) => wanted.includes(condition)).map(([{ id }]) => id);
+  const [own] = conditions.filter(([{ id }]) => id === view.by);
+  if (own?.[1] === 'blank') return blank(view);
+  if (own?.[1] === 'cut off') {
+    const more =
+      "This node serves the dashboard but cannot reach its peers. Open another node's dashboard to see them.";
+    return { isWell: false, title: `${view.by} is cut off from the others`, more };
+  }
+  const [leader] = conditions.filter(([, condition]) => condition === 'leader');
+  const missing = are('offline', 'unreachable', 'killed', 'paused', 'cut off');
+  if (leader === undefined) return leaderless(view, missing);
+  const [{ id, report }] = leader;
+  const since = report?.ledMs == null ? '' : ` for ${duration(report.ledMs)}`;
+  const away = are('away');
+  const observers = away.length === 0 ? '' : ` Observers that are not connected: ${list(away)}.`;
+  const more = `${id} has been the leader${since}, in term ${count(report?.term ?? view.term)}.${observers}`;
+  const learning = are('catching up');
+  const backups = view.backups ?? null;
+  if (missing.length > 0) {
+    const rest = backups?.state === 'failing' ? ', and backups fail' : '; the cluster is still available';
+    return {
+      isWell: false,
+      title: `${list(missing)} ${missing.length === 1 ? 'is' : 'are'} down${rest}`,
+      more,
+    };
+  }
+  const diverged = view.members
+    .filter((each) => each.report?.checkpoints?.hasDiverged)
+    .map((each) => each.id);
+  if (diverged.length > 0)
+    return { isWell: false, title: `The state of ${list(diverged)} diverged from the majority`, more };
+  // A leader whose backups fail reports that as its trouble, but another node's trouble may be more urgent.
+  const degraded = view.members
+    .filter(({ report }) => report?.trouble != null && !report.trouble.startsWith('backups fail:'))
+    .map((each) => each.id);
+  if (degraded.length > 0) {
+    const rest = backups?.state === 'failing' ? ', and backups fail' : '';
+    return {
+      isWell: false,
+      title: `${list(degraded)} ${degraded.length === 1 ? 'is' : 'are'} degraded${rest}`,
+      more,
+    };
+  }
+  const backupTitle = backups === null ? null : backupProblemOf(backups);
+  if (backupTitle !== null) return { isWell: false, title: backupTitle, more };
+  if (learning.length > 0) {
+    return {
+      isWell: true,
+      title: `${list(learning)} ${learning.length === 1 ? 'is' : 'are'} catching up`,
+      more,
+    };
+  }
+  const present = conditions.length - away.length;
+  const all = present === 1 ? 'The only node is healthy' : `All ${present} nodes are healthy`;
+  return { isWell: true, title: all, more };
+}
+
+function backupProblemOf({ state, warnings }: BackupReport): string | null {
+  if (state === 'failing') return 'Backups fail';
+  if (warnings.length > 0) return 'Backups need attention';
+  if (state === 'pending') return 'No backup is known yet';
+  return state === 'unknown' ? 'The state of the backups is unknown' : null;
+}
+
+function leaderless({ members }: ClusterView, missing: readonly string[]): Summary {
+  const voters = members.filter(({ role }) => role === 'voter');
+  const there = voters.filter(({ id }) => !missing.includes(id)).length;
+  const needed = Math.floor(voters.length / 2) + 1;
+  const more =
+    there < needed
+      ? `Only ${there} of ${voters.length} voters are up, and a quorum needs ${needed}. Writes fail until more voters return.`
+      : 'The voters are electing a leader, which takes a second or two.';
+  return { isWell: false, title: 'No leader', more };
+}
+
+function blank({ by }: ClusterView): Summary {
+  const more = 'It is waiting for its peers to bootstrap a cluster, or for a member to add it.';
+  return { isWell: false, title: `${by} does not belong to a cluster yet`, more };
+}

@@ -1,0 +1,153 @@
+import { isKeyType } from '@smalti/keyspace';
+import {
+  type Access,
+  type KvRehearsal,
+  type KvService,
+  type NodeService,
+  timeOf,
+  usesKeyspace,
+} from '@smalti/node/internal';
+import type { Misfortune } from '@smalti/node/view';
+import { type Context, Hono } from 'hono';
+import { checkToken } from '../requests/admin-token.ts';
+import { HttpError, noSuchPath, pageForBrowsers } from '../requests/http-error.ts';
+import { knownReaderOnly, ownPageOnly } from '../requests/page-guard.ts';
+import { binaryParameter } from '../requests/parameters.ts';
+import { etagOf, isNotModified } from '../requests/preconditions.ts';
+import { type HttpEnv, rawPath } from '../requests/raw-path.ts';
+import { checkWeakRead } from '../routes/kv-routes.ts';
+import { keyContent } from './key-content.ts';
+import { keyPage } from './key-pages.ts';
+import { pageFile } from './static-files.ts';
+
+const FAULTS: readonly string[] = ['kill', 'pause', 'cut-off', 'heal'] satisfies Misfortune[];
+
+/** The content security policy: load only from this server, and forbid framing. */
+const POLICY = [
+  "default-src 'none'",
+  "script-src 'self'",
+  "style-src 'self'",
+  "img-src 'self'",
+  "connect-src 'self'",
+  "base-uri 'none'",
+  "form-action 'none'",
+  "frame-ancestors 'none'",
+].join('; ');
+
+/** The routes of the dashboard: the page at `/`, and its files and API under `/page/`. */
+export function pageRoutes(service: NodeService, access: Access, token: string | null): Hono<HttpEnv> {
+  const app = new Hono<HttpEnv>({ getPath: rawPath });
+
+  app.get('/', (context) => {
+    // Clients other than browsers get the list of routes.
+    if (!(context.req.header('accept') ?? '').includes('text/html')) throw pageForBrowsers();
+    return file(context, 'index.html');
+  });
+
+  app.use('/page/*', ownPageOnly);
+
+  app.get('/page/cluster', async (context) => {
+    const view = service.overview?.look() ?? null;
+    if (view === null) throw new HttpError(503, 'NOT_READY', 'this node is starting or shutting down');
+    return json(context, await view);
+  });
+
+  app.get('/page/token', (context) => {
+    checkToken(context, token);
+    return context.body(null, 204);
+  });
+
+  if (usesKeyspace(service)) addKeyRoutes(app, service, access, token);
+
+  app.post('/page/nodes/:node/:misfortune', (context) => {
+    const rehearsal = rehearsalOf(context, service, token);
+    const { node, misfortune } = context.req.param();
+    if (!FAULTS.includes(misfortune)) throw noSuchPath();
+    refuseLast(rehearsal, node, misfortune as Misfortune);
+    return answerFirst(context, () => rehearsal.strike(node, misfortune as Misfortune));
+  });
+
+  app.post('/page/writes/:wanted', (context) => {
+    const rehearsal = rehearsalOf(context, service, token);
+    const { wanted } = context.req.param();
+    if (!usesKeyspace(service))
+      throw new HttpError(409, 'BAD_REQUEST', 'demo writes need the built-in keyspace', 'not-applied');
+    return answerFirst(context, () => rehearsal.write(wanted === 'on'));
+  });
+
+  app.get('/page/:file', (context) => file(context, context.req.param('file')));
+  return app;
+}
+
+function addKeyRoutes(app: Hono<HttpEnv>, service: KvService, access: Access, token: string | null): void {
+  app.use('/page/keys', knownReaderOnly(access, token));
+  app.use('/page/key', knownReaderOnly(access, token));
+
+  app.get('/page/keys', async (context) => {
+    await checkWeakRead(context, service);
+    const type = context.req.query('type') ?? '';
+    const question = {
+      prefix: binaryParameter(context, 'prefix') ?? '',
+      after: binaryParameter(context, 'after'),
+      type: isKeyType(type) ? type : null,
+    };
+    return json(context, JSON.stringify(keyPage(service.machine, timeOf(service), question)));
+  });
+
+  app.get('/page/key', async (context) => {
+    await checkWeakRead(context, service);
+    // The key is a query parameter, because browsers resolve `..` in a path.
+    const key = binaryParameter(context, 'key') ?? '';
+    const content = keyContent(service.machine, timeOf(service), key, binaryParameter(context, 'from'));
+    if (content === null) throw new HttpError(404, 'KEY_NOT_FOUND', 'key not found');
+    const { value, size } = content;
+    const etag = value?.length === size ? await etagOf(value) : undefined;
+    return json(context, JSON.stringify({ ...content, etag }));
+  });
+}
+
+async function file(context: Context<HttpEnv>, name: string): Promise<Response> {
+  const found = await pageFile(name);
+  if (found === null) throw noSuchPath();
+  const { type, bytes, tag } = found;
+  context.header('content-security-policy', POLICY);
+  context.header('x-content-type-options', 'nosniff');
+  context.header('referrer-policy', 'no-referrer');
+  context.header('cache-control', 'no-cache');
+  if (isNotModified(context, tag)) return context.body(null, 304);
+  context.header('content-type', type);
+  return context.body(bytes);
+}
+
+function json(context: Context<HttpEnv>, text: string): Response {
+  context.header('cache-control', 'no-store');
+  context.header('content-type', 'application/json');
+  return context.body(text);
+}
+
+function rehearsalOf(context: Context<HttpEnv>, service: NodeService, token: string | null): KvRehearsal {
+  checkToken(context, token);
+  const { rehearsal = null } = service;
+  if (rehearsal !== null && rehearsal.view !== null) return rehearsal;
+  const why = 'the dashboard can inject faults only into nodes that smalti start runs';
+  throw new HttpError(409, 'BAD_REQUEST', why, 'not-applied');
+}
+
+/** Refuses to stop the last running node, because no dashboard would be left to heal the others. */
+function refuseLast(rehearsal: KvRehearsal, node: string, misfortune: Misfortune): void {
+  const nodes = rehearsal.view?.nodes ?? [];
+  if (!nodes.some(({ id }) => id === node)) {
+    throw new HttpError(404, 'NOT_FOUND', `smalti start is not running a node ${node}`, 'not-applied');
+  }
+  const answers = ({ id, state }: (typeof nodes)[number]): boolean =>
+    id !== node && (state === 'runs' || state === 'cut-off');
+  if (misfortune === 'heal' || misfortune === 'cut-off' || nodes.some(answers)) return;
+  const why = `${node} is the last running node: heal another one first`;
+  throw new HttpError(409, 'BAD_REQUEST', why, 'not-applied');
+}
+
+/** Responds before running the action, because the action may kill this node. */
+function answerFirst(context: Context<HttpEnv>, then: () => void): Response {
+  context.env.outgoing.once('finish', then);
+  return context.body(null, 202);
+}

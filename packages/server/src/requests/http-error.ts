@@ -1,0 +1,126 @@
+import { type ErrorCode, type Outcome, SmaltiError } from '@smalti/core';
+import { Overloaded } from '@smalti/raft';
+import type { Context } from 'hono';
+import type { ContentfulStatusCode } from 'hono/utils/http-status';
+import { HTTP_ROUTES } from '../routes/route-catalogue.ts';
+
+/** The stable error codes that the HTTP API adds to the group's. `HTTP_ERROR_CATALOGUE` describes them. */
+export type HttpErrorCode =
+  | 'KEY_NOT_FOUND'
+  | 'WRONG_TYPE'
+  | 'PRECONDITION_FAILED'
+  | 'BAD_KEY'
+  | 'BAD_REQUEST'
+  | 'BODY_TOO_LARGE'
+  | 'NOT_FOUND'
+  | 'METHOD_NOT_ALLOWED'
+  | 'NOT_READY'
+  | 'UNAUTHORIZED'
+  | 'FOREIGN_PAGE'
+  | 'TLS_REQUIRED'
+  | 'PROTECTED_MODE'
+  | 'ADMIN_DISABLED'
+  | 'NO_CHECKPOINT'
+  | 'OUT_OF_MEMORY'
+  | 'INTERNAL';
+
+/** An error that is sent to the client as an HTTP response. */
+export class HttpError extends Error {
+  override readonly name = 'HttpError';
+  readonly status: ContentfulStatusCode;
+  readonly code: HttpErrorCode | ErrorCode;
+  readonly outcome: Outcome;
+  /** The machine-readable reason why a request was refused, or null. */
+  readonly reason: string | null;
+  /** The suggested delay before a retry, in milliseconds, or null if it is unknown. */
+  readonly retryAfterMs: number | null;
+
+  constructor(
+    status: ContentfulStatusCode,
+    code: HttpErrorCode | ErrorCode,
+    message: string,
+    outcome: Outcome = 'none',
+    retryAfterMs: number | null = null,
+    reason: string | null = null,
+  ) {
+    super(message);
+    this.status = status;
+    this.code = code;
+    this.outcome = outcome;
+    this.reason = reason;
+    this.retryAfterMs = retryAfterMs;
+  }
+}
+
+/** The HTTP status of each of the group's error codes for which it is not 503. */
+export const STATUS: ReadonlyMap<ErrorCode, ContentfulStatusCode> = new Map([
+  ['COMMAND_TOO_LARGE', 413],
+  ['BAD_OPTION', 400],
+  ['ENCODING', 400],
+  ['DENIED', 403],
+  ['SESSION_UNKNOWN', 404],
+  ['OUT_OF_ORDER', 409],
+  ['REPLY_GONE', 410],
+  ['INDEX_PASSED', 410],
+  ['TIMEOUT', 504],
+  ['OUT_OF_MEMORY', 507],
+  ['MACHINE_FAILED', 500],
+  ['MEMBERSHIP_REFUSED', 409],
+  ['SKIP_REFUSED', 409],
+  ['COMMAND_SKIPPED', 409],
+]);
+
+/** The API paths, for error messages. */
+const PATHS = [...new Set(HTTP_ROUTES.map(({ path }) => path))].filter((path) => path !== '/').join(', ');
+
+/** Returns the error for an unknown path. */
+export function noSuchPath(): HttpError {
+  return new HttpError(404, 'NOT_FOUND', `not found; the valid paths are ${PATHS}, and / for the dashboard`);
+}
+
+/** Returns the error for a request to `/` that does not accept HTML. */
+export function pageForBrowsers(): HttpError {
+  const text = `the dashboard is served only to requests that accept text/html; the paths for programs are ${PATHS}`;
+  return new HttpError(404, 'NOT_FOUND', text);
+}
+
+/** Returns the error for a request that its client aborted before it was complete. */
+export function gone(): HttpError {
+  return new HttpError(400, 'BAD_REQUEST', 'the client aborted the request');
+}
+
+/** Converts any error of a request to the error that its client gets. */
+export function toHttpError(error: unknown): HttpError {
+  if (error instanceof HttpError) return error;
+  if (error instanceof SmaltiError) {
+    const { code, message, outcome, details } = error;
+    const retryAfterMs = error instanceof Overloaded ? error.retryAfterMs : null;
+    const reason = typeof details.reason === 'string' ? details.reason : null;
+    return new HttpError(STATUS.get(code) ?? 503, code, message, outcome, retryAfterMs, reason);
+  }
+  return new HttpError(500, 'INTERNAL', "internal server error; see the node's log");
+}
+
+/** `{code, message, outcome?, retryAfterMs?, reason?}`. */
+export function errorBody({
+  code,
+  message,
+  outcome,
+  retryAfterMs,
+  reason,
+}: HttpError): Record<string, unknown> {
+  return {
+    code,
+    message,
+    ...(outcome === 'none' ? {} : { outcome }),
+    ...(retryAfterMs === null ? {} : { retryAfterMs }),
+    ...(reason === null ? {} : { reason }),
+  };
+}
+
+export function sendError(context: Context, error: HttpError): Response {
+  // The header is rounded up to whole seconds; the body has the exact delay.
+  if (error.retryAfterMs !== null)
+    context.header('retry-after', String(Math.ceil(error.retryAfterMs / 1_000)));
+  return context.json(errorBody(error), error.status);
+}

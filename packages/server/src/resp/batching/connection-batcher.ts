@@ -1,0 +1,116 @@
+import { isBatchable, type KvCommand } from '@smalti/keyspace';
+import type { ServerFacts } from '../state/connection-state.ts';
+import type { LastSent } from './active-clients.ts';
+import { type Answered, Steps } from './batch.ts';
+
+/** The maximum size of a batch. A larger command is sent alone, because an extra copy of it costs more than a separate log entry. */
+const MAX_BATCH_BYTES = 64 * 1024;
+/** The state machine version that added transactions. */
+const TRANSACTIONS_SINCE = 2;
+/** The maximum encoding overhead of an argument and of a transaction step in the log. */
+const WORD_BYTES = 8;
+const STEP_BYTES = 16;
+const LIMITS_BYTES = 32;
+
+/** A client counts as non-pipelining once it has waited for its replies this many times in a row. */
+const MIN_UNPIPELINED_WAITS = 16;
+
+/**
+ * Batches the commands that one connection sent together into one log entry, so that every node pays most of the per-command overhead only
+ * once per batch. If the client waits for its replies, its batch is merged with those of other clients from the same event loop turn.
+ *
+ * A shared batch is not ordered with the connection's other requests, so none of those requests starts until the batch is answered.
+ */
+export class CommandRun {
+  readonly #server: Pick<ServerFacts, 'machineVersion' | 'connections' | 'writeBatcher'>;
+  readonly #most: number;
+  readonly #send: (command: KvCommand, answered: Answered) => void;
+  #gathers = false;
+  #steps = new Steps();
+  #isShared = false;
+  readonly #lastShared: LastSent = { stretch: null };
+  /** How many more times the client must wait for its replies before its batches are merged with those of other clients. */
+  #toWait = MIN_UNPIPELINED_WAITS;
+
+  constructor(
+    server: Pick<ServerFacts, 'machineVersion' | 'maxCommandBytes' | 'connections' | 'writeBatcher'>,
+    send: (command: KvCommand, answered: Answered) => void,
+  ) {
+    this.#server = server;
+    this.#most = Math.min(MAX_BATCH_BYTES, server.maxCommandBytes);
+    this.#send = send;
+  }
+
+  /** The number of commands in the current batch. */
+  get size(): number {
+    return this.#steps.size;
+  }
+
+  /** True while a batch shared with other clients is in flight. No other request of the connection may start then. */
+  get isShared(): boolean {
+    return this.#isShared;
+  }
+
+  /** Starts collecting commands, until {@link end}. */
+  begin(): void {
+    this.#gathers = true;
+  }
+
+  /** Sends the batch. @param isAll is true if the connection has no other request in flight or partly received. */
+  end(isAll: boolean): void {
+    this.#gathers = false;
+    if (this.size === 0) return;
+    if (!isAll) this.#toWait = MIN_UNPIPELINED_WAITS;
+    else if (this.#toWait > 0) this.#toWait--;
+    else if (this.#share()) return;
+    this.flush();
+  }
+
+  /** Records that data has arrived. If a batch shared with other clients is still in flight, the client is pipelining. */
+  onData(): void {
+    if (this.#isShared) this.#toWait = MIN_UNPIPELINED_WAITS;
+  }
+
+  /** Adds a command to the batch, or returns false if it must be sent alone. `words` holds the command's name and arguments. */
+  take(command: KvCommand, words: readonly string[], answered: Answered): boolean {
+    if (!this.#gathers || !isBatchable(command)) return false;
+    let bytes = STEP_BYTES + (command.limits === undefined ? 0 : LIMITS_BYTES);
+    for (const word of words) bytes += WORD_BYTES + word.length;
+    if (this.#steps.bytes + bytes > this.#most) this.flush();
+    if (bytes > this.#most) return false;
+    this.#steps.add(command, bytes, answered);
+    return true;
+  }
+
+  /** Sends the batch. This must happen before the connection sends anything else to the group. */
+  flush(): void {
+    if (this.size > 0) this.#sendAlone(this.#taken());
+  }
+
+  #taken(): Steps {
+    const steps = this.#steps;
+    this.#steps = new Steps();
+    return steps;
+  }
+
+  #sendAlone(steps: Steps): void {
+    const isOne = steps.size === 1 || this.#server.machineVersion >= TRANSACTIONS_SINCE;
+    for (const each of isOne ? [steps] : steps.each) {
+      this.#send(each.command, (error, result) => each.settle(error, result));
+    }
+  }
+
+  /** Adds this connection's batch to the batch that clients share, or returns false if it must be sent alone. */
+  #share(): boolean {
+    const { machineVersion, connections, writeBatcher } = this.#server;
+    // With only one client, a shared batch would wait for the end of the event loop turn without any benefit.
+    if (machineVersion < TRANSACTIONS_SINCE || connections < 2 || !writeBatcher.canTake(this.#steps.bytes))
+      return false;
+    this.#isShared = true;
+    writeBatcher.add(this.#taken(), this.#lastShared, (refused) => {
+      this.#isShared = false;
+      if (refused !== null) this.#sendAlone(refused);
+    });
+    return true;
+  }
+}

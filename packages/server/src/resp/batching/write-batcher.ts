@@ -1,0 +1,168 @@
+import { type Clock, type Scheduler, SmaltiError, type Timer } from '@smalti/core';
+import type { KvHandle, KvService } from '@smalti/node/internal';
+import { NodeScheduler, nodeClock } from '@smalti/platform-node';
+import type { RespLimits } from '../protocol/limits.ts';
+import { ActiveClients, type LastSent } from './active-clients.ts';
+import { Steps } from './batch.ts';
+
+/**
+ * Called before results are delivered. If the batch could not be encoded, the callback receives this client's commands, to be resent
+ * separately.
+ */
+type Over = (refused: Steps | null) => void;
+
+interface Run {
+  readonly steps: Steps;
+  readonly over: Over;
+}
+
+/** The maximum size of a batch, because applying one blocks everything else. */
+const MAX_BATCH_BYTES = 64 * 1024;
+
+/**
+ * Once this many clients have commands in flight, new commands are held until those commands have their results. Larger batches pay off
+ * because on every node the fixed cost of a log entry exceeds the cost of its contents. With fewer clients, batching would make each
+ * client wait for another client's fsync while the CPU is idle.
+ */
+const MIN_WAITING_CLIENTS = 8;
+/**
+ * The maximum wait for the results of the commands in flight, in milliseconds. It is small compared with the latency of a slow disk or
+ * network.
+ */
+const GATHER_MS = 4;
+/**
+ * While at least `OTHERS` other clients are likely to send soon, a batch waits for them until `APART_MS` after the last send or
+ * result. Fewer, larger entries leave CPU time for other work.
+ */
+const OTHERS = 16;
+const APART_MS = 2;
+/** A shorter wait is not worth a timer. */
+const MIN_WAIT_MS = 0.3;
+
+/**
+ * Group commit across connections. The commands that arrive in one turn of the event loop, or while many others are in flight, go to the
+ * group as one command, in order of arrival. If the outcome of that command is unknown, all the batched commands get that error.
+ */
+export class WriteBatcher {
+  readonly #service: Pick<KvService, 'group'>;
+  readonly #scheduler: Scheduler;
+  readonly #clock: Pick<Clock, 'now' | 'setTimer'>;
+  readonly #limits: Pick<RespLimits, 'maxOutstanding' | 'maxOutstandingBytes' | 'maxBulkBytes'>;
+  #handle: KvHandle | null = null;
+  #runs: Run[] = [];
+  #bytes = 0;
+  /** The number and bytes of batches in flight. */
+  #calls = 0;
+  #callBytes = 0;
+  /** The number of connections with commands in the batches in flight. */
+  #underWay = 0;
+  /** The timer that ends the wait for more commands, and its deadline. */
+  #gathering: Timer | null = null;
+  #gathersUntil = 0;
+  /** True if a check is scheduled for the end of this event loop turn, to decide whether to send the batch. */
+  #isCheckScheduled = false;
+  /** The time when the end-of-turn check was scheduled, and the time of the last send or result. */
+  #now = 0;
+  #lastAt = 0;
+  readonly #clients = new ActiveClients();
+
+  constructor(
+    service: Pick<KvService, 'group' | 'scheduler'>,
+    limits: Pick<RespLimits, 'maxOutstanding' | 'maxOutstandingBytes' | 'maxBulkBytes'>,
+    clock: Pick<Clock, 'now' | 'setTimer'> = nodeClock,
+  ) {
+    this.#clock = clock;
+    this.#service = service;
+    this.#scheduler = service.scheduler ?? new NodeScheduler();
+    this.#limits = limits;
+  }
+
+  /**
+   * Returns false if the Raft group is not open, or if adding `bytes` would exceed the limits. The batcher has the same limits as a
+   * single connection.
+   */
+  canTake(bytes: number): boolean {
+    const { maxOutstanding, maxOutstandingBytes } = this.#limits;
+    this.#handle ??= this.#service.group?.handle() ?? null;
+    if (this.#handle === null) return false;
+    // Leave room for two calls, because the new commands may not fit into the pending batch.
+    return this.#calls + 2 <= maxOutstanding && this.#callBytes + this.#bytes + bytes <= maxOutstandingBytes;
+  }
+
+  /** Adds a client's commands. Call it right after {@link canTake} has returned true. */
+  add(steps: Steps, client: LastSent, over: Over): void {
+    if (this.#bytes + steps.bytes > Math.min(MAX_BATCH_BYTES, this.#limits.maxBulkBytes)) this.#flush();
+    this.#scheduleCheck();
+    this.#clients.markActive(client);
+    this.#runs.push({ steps, over });
+    this.#bytes += steps.bytes;
+  }
+
+  /** Sends the pending batch and closes the handle, after the last connection has closed. Commands in flight continue. */
+  close(): void {
+    this.#flush();
+    this.#handle?.close().catch(() => {});
+  }
+
+  #scheduleCheck(): void {
+    if (this.#isCheckScheduled) return;
+    this.#isCheckScheduled = true;
+    this.#now = this.#clock.now();
+    this.#clients.timeIs(this.#now);
+    this.#scheduler.endOfTurn(() => {
+      this.#isCheckScheduled = false;
+      this.#goOrGather();
+    });
+  }
+
+  #goOrGather(): void {
+    if (this.#runs.length === 0) return;
+    const until = this.#gatherUntil();
+    const waitMs = until - this.#now;
+    if (waitMs < MIN_WAIT_MS) {
+      this.#flush();
+    } else if (this.#gathering === null || until < this.#gathersUntil) {
+      this.#gathering?.cancel();
+      this.#gathersUntil = until;
+      this.#gathering = this.#clock.setTimer(waitMs, () => this.#flush());
+    }
+  }
+
+  /** Returns the time until which the batch waits, which is in the past if it should be sent now. */
+  #gatherUntil(): number {
+    if (this.#underWay >= MIN_WAITING_CLIENTS)
+      return this.#gathering === null ? this.#now + GATHER_MS : this.#gathersUntil;
+    const others = this.#clients.count - this.#underWay - this.#runs.length;
+    return others >= (this.#gathering === null ? OTHERS : 1) ? this.#lastAt + APART_MS : 0;
+  }
+
+  #flush(): void {
+    this.#gathering?.cancel();
+    this.#gathering = null;
+    const [runs, bytes] = [this.#runs, this.#bytes];
+    if (runs.length === 0) return;
+    this.#runs = [];
+    this.#bytes = 0;
+    this.#calls += 1;
+    this.#callBytes += bytes;
+    this.#underWay += runs.length;
+    this.#lastAt = this.#clock.now();
+    const all = new Steps();
+    for (const { steps } of runs) all.addAll(steps);
+    this.#handle?.submit(all.command, (error, executed) => {
+      this.#calls -= 1;
+      this.#callBytes -= bytes;
+      this.#underWay -= runs.length;
+      this.#lastAt = this.#clock.now();
+      if (this.#gathering !== null) this.#scheduleCheck();
+      const isRefused = runs.length > 1 && isUnreadable(error);
+      for (const { steps, over } of runs) over(isRefused ? steps : null);
+      if (!isRefused) all.settle(error, executed === null ? null : executed.result);
+    });
+  }
+}
+
+/** Returns true if a command was not applied because it could not be encoded or decoded. */
+function isUnreadable(error: unknown): boolean {
+  return error instanceof SmaltiError && error.code === 'ENCODING' && error.outcome === 'not-applied';
+}

@@ -1,0 +1,158 @@
+import { invariant } from '@smalti/core';
+import { type KvCommand, type KvResult, type KvStep, needsMemory, OUT_OF_MEMORY } from '@smalti/keyspace';
+import { readOnLeader, SCRIPTS_SINCE } from '../commands/scripts.ts';
+import { failure, isFailure, sharingArray } from '../protocol/reply.ts';
+import type { Call, Render, RespCommand } from '../state/command.ts';
+import type { ConnectionState } from '../state/connection-state.ts';
+import type { QueuedCommand } from '../state/transaction.ts';
+import { endsWhenRefused } from './ends-when-refused.ts';
+import { refuseVersion } from './refusals.ts';
+import { isUnsupportedSubcommand } from './unsupported.ts';
+import { rendererOf } from './writes.ts';
+
+/** The errors of a subcommand that Redis reports when it is queued. */
+const INVALID_SUBCOMMAND = /^-ERR (?:unknown subcommand '|wrong number of arguments for '\w+\|)/;
+const DRY_RUN = { isDryRun: true } as const;
+
+/** A queued command that waits for the transaction to be applied. */
+interface Answer {
+  /** Returns the reply, or null if it passes the reply to `later`. */
+  answer(results: readonly KvResult[], later: (reply: string) => void): string | null;
+}
+
+/** The queued commands of a transaction, as steps for the log. */
+export interface Prepared {
+  readonly steps: readonly KvStep[];
+  /** True if later requests must wait for the reply to `EXEC`, because a command may change the connection or the server. */
+  readonly holdsBack: boolean;
+  /** Runs the commands that are not steps, once the steps are applied. Returns the reply to `EXEC`, or null if it is given later. */
+  finish(results: readonly KvResult[]): string | null;
+}
+
+/** Returns the error for a command that cannot be queued, which aborts the transaction; otherwise null. */
+export function refuseQueueing(call: Call, command: RespCommand): string | null {
+  const { name, inTransaction } = command;
+  if (inTransaction === 'never') return failure(`ERR Command not allowed inside a transaction: '${name}'`);
+  if (inTransaction === 'script')
+    return refuseVersion(call, `${name.toUpperCase()} inside a transaction`, SCRIPTS_SINCE);
+  // A refusal must stop later commands from being queued. While the transaction is open, these commands change nothing.
+  const checked = endsWhenRefused(call.words, true) ? command.run(call) : null;
+  if (checked !== null && isFailure(checked)) return checked;
+  const { gateway } = call.connection.server;
+  const isShort = command.flags.includes('write') && gateway.isFull;
+  if (!isShort && !command.hasSubcommands) return null;
+  const steps: KvStep[] = [];
+  const reply = command.run(Object.assign(new StepCall(call.connection, call.words, steps), DRY_RUN));
+  // Redis runs a transaction that has one of its own subcommands, so such a command fails alone, at `EXEC`.
+  if (reply !== null && INVALID_SUBCOMMAND.test(reply))
+    return isUnsupportedSubcommand(call.words) ? null : reply;
+  const [step] = steps;
+  if (!isShort || !(step === undefined ? command.flags.includes('denyoom') : needsMemory(step as KvCommand)))
+    return null;
+  gateway.count({ refused: 'memory' });
+  return failure(OUT_OF_MEMORY.message);
+}
+
+/** Converts the queued commands. Nothing takes effect yet, because a watched key or a limit may still abort the transaction. */
+export function prepareQueued(call: Call, commands: readonly QueuedCommand[]): Prepared {
+  const { connection } = call;
+  const steps: KvStep[] = [];
+  const { db, protocol, name } = connection;
+  const answers = commands.map((each) => prepare(connection, each, steps));
+  Object.assign(connection, { db, protocol, name });
+  return {
+    steps,
+    holdsBack: commands.some((each) => runsAfter(each)),
+    finish: (results) => answerFrom(call, answers, results, []),
+  };
+}
+
+/** Adds the replies that `replies` still lacks, in order. Returns null if one has to be waited for. */
+function answerFrom(
+  call: Call,
+  answers: readonly Answer[],
+  results: readonly KvResult[],
+  replies: string[],
+): string | null {
+  let isWaiting = false;
+  const later = (reply: string): void => {
+    replies.push(reply);
+    const whole = isWaiting ? answerFrom(call, answers, results, replies) : null;
+    if (whole !== null) call.reply(whole);
+  };
+  for (let at = replies.length; at < answers.length; at++) {
+    const reply = answers[at]?.answer(results, later) ?? null;
+    if (reply !== null) replies.push(reply);
+    isWaiting = replies.length === at;
+    if (isWaiting) return null;
+  }
+  return sharingArray(replies);
+}
+
+function runsAfter({ command, words }: QueuedCommand): boolean {
+  const { inTransaction, isStep } = command;
+  return (inTransaction === 'after' || inTransaction === 'twice') && isStep?.(words) !== true;
+}
+
+/** Adds a queued command to `steps` if it needs the state machine. */
+function prepare(connection: ConnectionState, queued: QueuedCommand, steps: KvStep[]): Answer {
+  const { command, words } = queued;
+  if (runsAfter(queued) && command.inTransaction === 'after') return runLater(connection, queued);
+  const call = new StepCall(connection, words, steps);
+  const reply = command.inTransaction === 'script' ? readOnLeader(call) : command.run(call);
+  if (command.inTransaction === 'twice') return { answer: () => command.run(call) };
+  return reply === null ? call : { answer: () => reply };
+}
+
+function runLater(connection: ConnectionState, { command, words }: QueuedCommand): Answer {
+  return {
+    answer: (results, later) =>
+      command.run({
+        words,
+        connection,
+        followsEntry: results.length > 0,
+        weigh() {},
+        hold() {},
+        hangUp: () => connection.link.kill(true),
+        reply(reply) {
+          invariant(typeof reply === 'string', 'a command that is not a step does not stream its reply');
+          later(reply);
+        },
+      }),
+  };
+}
+
+/** Collects the step of a queued command. It is a class because a transaction can have 100,000 of them, and closures take far more memory. */
+class StepCall implements Call, Answer {
+  readonly connection: ConnectionState;
+  readonly words: readonly string[];
+  readonly #steps: KvStep[];
+  #at = 0;
+  #render: Render | null = null;
+
+  constructor(connection: ConnectionState, words: readonly string[], steps: KvStep[]) {
+    this.connection = connection;
+    this.words = words;
+    this.#steps = steps;
+  }
+
+  collect(step: KvStep, render: Render): void {
+    this.#at = this.#steps.push(step) - 1;
+    this.#render = render;
+  }
+
+  answer(results: readonly KvResult[]): string {
+    const result = results[this.#at];
+    invariant(
+      result !== undefined && this.#render !== null,
+      'a transaction must have a result for each step',
+    );
+    return this.#render(result, rendererOf(this)) ?? '';
+  }
+
+  // These methods can be no-ops, because `EXEC` sends all replies together.
+  weigh(): void {}
+  hold(): void {}
+  reply(): void {}
+  hangUp(): void {}
+}

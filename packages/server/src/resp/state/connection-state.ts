@@ -1,0 +1,257 @@
+import type { Socket } from 'node:net';
+import type { KvCommand } from '@smalti/keyspace';
+import type { Access, Gateway, KvHandle, KvService, TopicBroker } from '@smalti/node/internal';
+import type { CommandOptions } from '@smalti/raft';
+import type { Answered } from '../batching/batch.ts';
+import { CommandRun } from '../batching/connection-batcher.ts';
+import type { WriteBatcher } from '../batching/write-batcher.ts';
+import type { Protocol } from '../protocol/reply.ts';
+import type { CommandStats } from './command-stats.ts';
+import type { HttpWarning } from './http-warning.ts';
+import type { ScriptWindow } from './script-window.ts';
+import type { Sentinel } from './sentinel.ts';
+import type { SlowLog } from './slow-log.ts';
+import { Subscriptions } from './subscriptions.ts';
+import { Transaction } from './transaction.ts';
+import type { WaitQueues } from './wait-queues.ts';
+import { WeakReads } from './weak-reads.ts';
+
+/** `Transaction` limits the size of a transaction, by the active machine version. */
+const LARGE: CommandOptions = { large: true };
+
+/** The state of a connection between commands. */
+export class ConnectionState {
+  /** The connection's id, counted from 1. */
+  readonly id: number;
+  /** The address of the client. */
+  readonly client: string;
+  /** The client's address and port. */
+  readonly address: string;
+  readonly link: ClientLink;
+  /** The times at which the client connected and sent its last request, on the monotonic clock. */
+  readonly connectedAt = performance.now();
+  activeAt = this.connectedAt;
+  lastCommand = 'NULL';
+  /** Whether the client uses this node as a Sentinel or for data, as far as its commands show. */
+  purpose: 'unknown' | 'sentinel' | 'data' = 'unknown';
+  /** The values from `CLIENT SETINFO`, or empty. */
+  libraryName = '';
+  libraryVersion = '';
+  readonly service: KvService;
+  readonly server: ServerFacts;
+  protocol: Protocol = 2;
+  /** The database that `SELECT` chose. A command must read it before the connection's next request starts. */
+  db = 0;
+  /** The name from `CLIENT SETNAME`, or empty. */
+  name = '';
+  /** True between `READONLY` and `READWRITE`, when reads use only the local state. */
+  readonly = false;
+  /** The mode from `CLIENT REPLY`, for the next request. */
+  replyMode: 'on' | 'off' | 'skip' = 'on';
+  readonly weakReads = new WeakReads();
+  /** The batch of commands that were received together. */
+  readonly run: CommandRun;
+  transaction: Transaction;
+  /** Null until the client first subscribes. */
+  subscriptions: Subscriptions | null = null;
+  /** The value of `link.bytesRead` when this node last caught up with the log for a subscription. */
+  caughtUpAtBytes = -1;
+  /**
+   * Whether the client has sent a direct message since its last command that may log one or cause a notification. It is `delayed` if a message for another node
+   * had to wait for the client's earlier writes.
+   */
+  published: 'nothing' | 'sent' | 'delayed' = 'nothing';
+  /** The number of the client's scripts and transactions in flight that may publish. */
+  publishingCommands = 0;
+  /** The number of the client's commands in flight, other than a logged `PUBLISH`. */
+  writingCommands = 0;
+  /** True once the client has given a password, or if none was required when it connected. */
+  authenticated: boolean;
+  #handle: KvHandle | null = null;
+  #retained = false;
+  #ended = false;
+
+  constructor(
+    id: number,
+    socket: Pick<Socket, 'remoteAddress' | 'remotePort'>,
+    link: ClientLink,
+    service: KvService,
+    server: ServerFacts,
+  ) {
+    this.id = id;
+    this.client = socket.remoteAddress ?? '';
+    this.address = joinAddress(this.client, socket.remotePort);
+    this.link = link;
+    this.service = service;
+    this.server = server;
+    this.authenticated = !server.access.needsPassword;
+    this.transaction = new Transaction(server);
+    this.run = new CommandRun(server, (command, answered) => this.submit(command, answered));
+  }
+
+  get isSubscribed(): boolean {
+    return this.subscriptions?.isEmpty === false;
+  }
+
+  /** True if the client may send only subscriber commands, because it could not distinguish other replies from published messages. */
+  get isSubscriberOnly(): boolean {
+    return this.protocol === 2 && this.isSubscribed;
+  }
+
+  /** True once the connection has closed. */
+  get hasEnded(): boolean {
+    return this.#ended;
+  }
+
+  openSubscriptions(): Subscriptions {
+    this.subscriptions ??= new Subscriptions(this.server.broker, this);
+    return this.subscriptions;
+  }
+
+  /** False while this node has not opened its Raft group. */
+  get isServed(): boolean {
+    this.#handle ??= this.service.group?.handle() ?? null;
+    return this.#handle !== null;
+  }
+
+  /** The handle that orders this connection's commands, or null while there is no group. Reading it sends the pending batch first. */
+  get handle(): KvHandle | null {
+    this.run.flush();
+    return this.isServed ? this.#handle : null;
+  }
+
+  /** Sends a command without batching, if this node's Raft group is open. */
+  submit(command: KvCommand, answered: Answered, number?: CommandOptions): void {
+    const { handle } = this;
+    const settled = this.weakReads.write();
+    handle?.submit(
+      command,
+      (error, executed) => {
+        answered(error, executed === null ? null : executed.result);
+        settled();
+      },
+      number ?? (command.op === 'transaction' ? LARGE : undefined),
+    );
+  }
+
+  /** Discards the executed or aborted transaction, and its watched keys. */
+  endTransaction(): void {
+    this.transaction.release();
+    this.transaction = new Transaction(this.server);
+  }
+
+  /** Restores the state of a new connection. */
+  reset(): void {
+    this.endTransaction();
+    this.server.monitors.delete(this);
+    this.subscriptions?.clear();
+    this.protocol = 2;
+    this.db = 0;
+    this.name = '';
+    this.readonly = false;
+    this.replyMode = 'on';
+    this.authenticated = !this.server.access.needsPassword;
+  }
+
+  /** Keeps the handle open until the returned function is called, for a request that sends a second command after its first. */
+  retainHandle(): () => void {
+    this.#retained = true;
+    return () => {
+      this.#retained = false;
+      if (this.#ended) this.end();
+    };
+  }
+
+  /** Cleans up after the connection has closed. Commands in flight continue. */
+  end(): void {
+    this.#ended = true;
+    this.subscriptions?.clear();
+    this.server.monitors.delete(this);
+    this.server.sentinel.forget(this);
+    this.transaction.release();
+    if (this.#retained) return;
+    // A failure to close does not matter once the group is gone.
+    this.#handle?.close().catch(() => {});
+    this.#handle = null;
+  }
+}
+
+/** Returns `host:port`, with an IPv6 address in brackets. An IPv4 client of a dual-stack port gets its IPv4 address. */
+export function joinAddress(given = '', port = 0): string {
+  const host = given.replace(/^::ffff:(?=\d+\.)/, '');
+  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
+}
+
+/** The part of a connection that commands can inspect and control, including commands sent by other clients. */
+export interface ClientLink {
+  /** The address and port that the client has connected to. */
+  readonly localAddress: string;
+  /** True while the client waits in a blocking command. */
+  readonly blocked: boolean;
+  /** The size of the unparsed requests, in bytes. The next two fields are the data that waits in the socket, and all memory held. */
+  readonly inputBytes: number;
+  readonly outputBytes: number;
+  readonly held: number;
+  readonly bytesRead: number;
+  /** When the last data arrived, on the monotonic clock. */
+  readonly receivedAt: number;
+  /** Starts no further request until the returned function is called. */
+  pause(): () => void;
+  /** Ends the blocking command as if it had timed out. If `error` is not null, it replaces the reply for a timeout. */
+  unblock(error: string | null): void;
+  /** Calls `undo` if the client, which has ended its input, turns out to have closed altogether before it could read the next reply. */
+  unlessReading(undo: () => void): void;
+  /**
+   * Sends a message that answers no request, after the pending replies but ahead of the reply to a blocked command. A client that falls
+   * too far behind is disconnected.
+   */
+  push(message: string): void;
+  /** Closes the connection at once, or after its pending replies. */
+  kill(afterReplies: boolean): void;
+}
+
+/** The totals of all connections. */
+export interface Traffic {
+  readonly accepted: number;
+  readonly refused: number;
+  readonly commands: number;
+  readonly bytesRead: number;
+  readonly bytesWritten: number;
+}
+
+/** The server's statistics, limits and services that all connections share. */
+export interface ServerFacts {
+  readonly startedAt: number;
+  readonly connections: number;
+  /** The open connections, by their ids. */
+  readonly clients: ReadonlyMap<number, ConnectionState>;
+  /** The clients that have called `MONITOR`. */
+  readonly monitors: Set<ConnectionState>;
+  /** The number of clients that wait in a blocking command. */
+  readonly blockedClients: number;
+  readonly maxConnections: number;
+  /** A random id of this run of the server. */
+  readonly runId: string;
+  /** The statistics since the start or the last {@link resetStats}. */
+  readonly traffic: Traffic;
+  readonly stats: CommandStats;
+  readonly slowLog: SlowLog;
+  resetStats(): void;
+  readonly maxReplyBytes: number;
+  /** The maximum size of a command that the group accepts. */
+  readonly maxCommandBytes: number;
+  /** The maximum size of the commands between `MULTI` and `EXEC`. */
+  readonly maxTransactionBytes: number;
+  /** The memory that all connections may hold together, in bytes. */
+  readonly maxClientBytes: number;
+  /** The state machine version that is active on this node. */
+  readonly machineVersion: number;
+  readonly gateway: Gateway;
+  readonly broker: TopicBroker;
+  readonly httpWarning: HttpWarning;
+  readonly writeBatcher: WriteBatcher;
+  readonly sentinel: Sentinel;
+  readonly scriptWindow: ScriptWindow;
+  readonly waitQueues: WaitQueues;
+  readonly access: Access;
+}

@@ -1,0 +1,76 @@
+import type { SmaltiError } from '@smalti/core';
+import type { Subscriber, SubscriptionKind, TopicBroker, TopicDelivery } from '@smalti/node/internal';
+import { bulk, push } from '../protocol/reply.ts';
+import { WORD_OVERHEAD } from '../protocol/resp-parser.ts';
+import type { ConnectionState } from './connection-state.ts';
+
+const MESSAGE = bulk('message');
+const PATTERN_MESSAGE = bulk('pmessage');
+const SHARD_MESSAGE = bulk('smessage');
+
+/** The channels and patterns of one connection. */
+export class Subscriptions implements Subscriber {
+  /** The approximate memory held, in bytes. */
+  held = 0;
+  readonly #broker: TopicBroker;
+  readonly #connection: Pick<ConnectionState, 'protocol' | 'link'>;
+  readonly #names: Record<SubscriptionKind, Set<string>> = {
+    channel: new Set(),
+    shard: new Set(),
+    pattern: new Set(),
+  };
+
+  constructor(broker: TopicBroker, connection: Pick<ConnectionState, 'protocol' | 'link'>) {
+    this.#broker = broker;
+    this.#connection = connection;
+  }
+
+  get isEmpty(): boolean {
+    return this.held === 0;
+  }
+
+  names(kind: SubscriptionKind): ReadonlySet<string> {
+    return this.#names[kind];
+  }
+
+  /**
+   * Returns the subscription count that a confirmation reports. Redis counts channels and patterns together, and sharded channels
+   * separately.
+   */
+  count(kind: SubscriptionKind): number {
+    const { channel, pattern, shard } = this.#names;
+    return kind === 'shard' ? shard.size : channel.size + pattern.size;
+  }
+
+  /** Subscribes, or returns the reason why not. */
+  add(kind: SubscriptionKind, name: string): SmaltiError | null {
+    if (this.#names[kind].has(name)) return null;
+    const refusal = this.#broker.subscribe(kind, name, this);
+    if (refusal !== null) return refusal;
+    this.#names[kind].add(name);
+    this.held += WORD_OVERHEAD + name.length;
+    return null;
+  }
+
+  remove(kind: SubscriptionKind, name: string): void {
+    if (!this.#names[kind].delete(name)) return;
+    this.#broker.unsubscribe(kind, name, this);
+    this.held -= WORD_OVERHEAD + name.length;
+  }
+
+  clear(): void {
+    for (const kind of ['channel', 'shard', 'pattern'] as const)
+      for (const name of this.#names[kind]) this.remove(kind, name);
+  }
+
+  message({ kind, pattern, channel, payload }: TopicDelivery): void {
+    const head =
+      pattern !== null ? [PATTERN_MESSAGE, bulk(pattern)] : [kind === 'shard' ? SHARD_MESSAGE : MESSAGE];
+    this.#connection.link.push(push([...head, bulk(channel), bulk(payload)], this.#connection.protocol));
+  }
+
+  /** RESP cannot report lost messages, so the client is disconnected, as Redis does with a client that falls behind. */
+  lost(): void {
+    this.#connection.link.kill(false);
+  }
+}

@@ -1,0 +1,119 @@
+import { conditionBytes, type KeyWatch, type KvMachine } from '@smalti/keyspace';
+import { WORD_OVERHEAD } from '../protocol/resp-parser.ts';
+import type { RespCommand } from './command.ts';
+import type { ServerFacts } from './connection-state.ts';
+
+/** The overhead added for each argument, so that a request's computed size is an upper bound on its size in the log. */
+const WORD_BYTES = 8;
+
+/** The size of a condition that checks a guard (a replicated change detector for a watched key), in bytes, excluding the guarded key. */
+const GUARD_BYTES = 24;
+/** Tracking a watched key takes about as much memory as this many command arguments. */
+const WATCHED_KEY_WORDS = 8;
+/** The same for a queued command, besides its arguments. */
+const COMMAND_WORDS = 2;
+
+/** A command that waits for `EXEC`. */
+export interface QueuedCommand {
+  readonly command: RespCommand;
+  readonly words: readonly string[];
+}
+
+/** A connection's next transaction: its watched keys, and the commands since `MULTI`. */
+export class Transaction {
+  readonly #server: Pick<ServerFacts, 'maxCommandBytes' | 'maxTransactionBytes'>;
+  #watch: KeyWatch | null = null;
+  #released = false;
+  #queue: QueuedCommand[] = [];
+  #bytes = 0;
+  #words = 0;
+  #open = false;
+  #spoiled = false;
+
+  constructor(server: Pick<ServerFacts, 'maxCommandBytes' | 'maxTransactionBytes'>) {
+    this.#server = server;
+  }
+
+  /** True between `MULTI` and `EXEC`. */
+  get open(): boolean {
+    return this.#open;
+  }
+
+  /** True if a command was refused since `MULTI`, so that `EXEC` will abort. */
+  get spoiled(): boolean {
+    return this.#spoiled;
+  }
+
+  /** An upper bound on the size of the log entry. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** The approximate memory held, in bytes. */
+  get held(): number {
+    return this.#bytes + this.#words * WORD_OVERHEAD;
+  }
+
+  get commands(): readonly QueuedCommand[] {
+    return this.#queue;
+  }
+
+  begin(): void {
+    this.#open = true;
+  }
+
+  /**
+   * Starts to watch the keys that are not watched yet. Returns false if their conditions do not fit into a log entry.
+   *
+   * @param guarded is true if the conditions will refer to guards (replicated change detectors), instead of containing the values of strings.
+   */
+  watch(machine: KvMachine, keys: readonly string[], guarded: boolean, db = 0): boolean {
+    // The connection has closed while the WATCH waited.
+    if (this.#released) return true;
+    this.#watch ??= machine.watch();
+    for (const key of keys) {
+      const condition = this.#watch.add(key, db);
+      if (condition === null) continue;
+      this.#bytes += guarded ? GUARD_BYTES + key.length : conditionBytes(condition);
+      this.#words += WATCHED_KEY_WORDS;
+      if (this.#bytes > this.#server.maxCommandBytes) return false;
+    }
+    return true;
+  }
+
+  /** Hands the watch over to the caller, who must release it. Returns null if no key is watched. */
+  takeWatch(): KeyWatch | null {
+    const watch = this.#watch;
+    this.#watch = null;
+    return watch;
+  }
+
+  /** Stops watching. */
+  release(): void {
+    this.#released = true;
+    this.takeWatch()?.release();
+  }
+
+  /**
+   * Queues a command. If that makes the transaction too large, marks the transaction as failed, so that `EXEC` aborts, and returns
+   * false.
+   */
+  add(command: RespCommand, words: readonly string[]): boolean {
+    // A transaction that is already marked as failed never runs, and queueing its commands would use unbounded memory.
+    if (this.#spoiled) return true;
+    for (const word of words) this.#bytes += WORD_BYTES + word.length;
+    this.#words += words.length + COMMAND_WORDS;
+    if (this.#bytes > this.#server.maxTransactionBytes) this.spoil();
+    // The parser's array has spare capacity, which would more than double the memory of a short command.
+    else this.#queue.push({ command, words: words.slice() });
+    return !this.#spoiled;
+  }
+
+  /** Makes `EXEC` abort, and frees what the transaction holds. */
+  spoil(): void {
+    this.#spoiled = true;
+    this.#queue = [];
+    this.takeWatch()?.release();
+    [this.#bytes, this.#words] = [0, 0];
+  }
+}

@@ -1,0 +1,107 @@
+import { setImmediate } from 'node:timers/promises';
+import type { KvCommand, KvMachine, KvResult } from '@smalti/keyspace';
+import type { JobView } from '@smalti/keyspace/wire';
+import type { JobsChanged } from '@smalti/node/view';
+import { queueView, storedJobs } from '../../listings/listings.ts';
+
+/** One log entry changes at most this many jobs, so that other writes are not held up. */
+const JOBS_PER_ENTRY = 500;
+
+export type JobAction = 'retry' | 'delete' | 'cancel';
+
+/** The states of the jobs that each action applies to. Only `cancel` reaches a running job, through its worker. */
+export const STATES_OF_ACTION = {
+  retry: ['dead', 'delayed'],
+  delete: ['dead', 'delayed', 'waiting'],
+  cancel: ['running', 'delayed', 'waiting'],
+} as const;
+
+export type ChangeableState = (typeof STATES_OF_ACTION)[JobAction][number];
+
+export function cancelCommand(name: string, id: string) {
+  return { op: 'canceljob', name, by: 'id', id, running: true } as const;
+}
+
+/** Applies an action to the jobs of one queue. The caller has made sure that the local state is current. */
+export class JobChanges {
+  /** The number of jobs changed so far. It stays valid after a failure. */
+  changed = 0;
+  readonly #machine: KvMachine;
+  readonly #execute: (command: KvCommand) => Promise<KvResult>;
+  readonly #name: string;
+  readonly #action: JobAction;
+
+  constructor(
+    machine: KvMachine,
+    execute: (command: KvCommand) => Promise<KvResult>,
+    name: string,
+    action: JobAction,
+  ) {
+    this.#machine = machine;
+    this.#execute = execute;
+    this.#name = name;
+    this.#action = action;
+  }
+
+  /** Changes these jobs, and skips those that do not exist or are in another state. */
+  async byId(ids: readonly string[]): Promise<JobsChanged> {
+    const name = this.#name;
+    const states: readonly string[] = STATES_OF_ACTION[this.#action];
+    const jobs = ids.flatMap(
+      (id) => storedJobs(this.#machine, { op: 'getjobs', name, ids: [id], values: false }).jobs,
+    );
+    await this.#change(jobs.filter(({ state }) => states.includes(state)));
+    return { changed: this.changed, done: true };
+  }
+
+  /**
+   * Changes the jobs that are in a given state. It changes at most as many as were in that state at the start, because producers may
+   * keep adding jobs.
+   */
+  async byState(state: ChangeableState, shouldStop: () => boolean): Promise<JobsChanged> {
+    const name = this.#name;
+    const total = queueView(this.#machine, name)[state];
+    for (let after: string | null = ''; after !== null && this.changed < total; ) {
+      if (after !== '' && shouldStop()) return { changed: this.changed, done: false };
+      const count = Math.min(JOBS_PER_ENTRY, total - this.changed);
+      const { jobs, next } = storedJobs(this.#machine, { op: 'listjobs', name, state, after, count });
+      // A long series of empty pages must not block the event loop.
+      await (jobs.length === 0 ? setImmediate() : this.#change(jobs));
+      after = next;
+    }
+    return { changed: this.changed, done: true };
+  }
+
+  /** Cancels the waiting and delayed jobs, newest first, so that it comes to an end although producers keep adding jobs. */
+  async drain(shouldStop: () => boolean): Promise<JobsChanged> {
+    for (let before: string | null = null; ; ) {
+      const result = await this.#count({ op: 'drainjobs', name: this.#name, before });
+      const next: KvResult | undefined = result.kind === 'results' ? result.results[1] : undefined;
+      before = next?.kind === 'value' ? next.value : null;
+      if (before === null || shouldStop()) return { changed: this.changed, done: before === null };
+    }
+  }
+
+  async #change(jobs: readonly JobView[]): Promise<void> {
+    const [name, isRetry] = [this.#name, this.#action === 'retry'];
+    // Jobs in the dead-letter queue have their own operation, which also works at state machine version 3.
+    const dead = jobs.filter(({ state }) => state === 'dead').map(({ id }) => id);
+    if (dead.length > 0)
+      await this.#count({ op: 'deadjobs', name, ids: dead, how: isRetry ? 'revive' : 'remove' });
+    const steps = jobs
+      .filter(({ state }) => state !== 'dead')
+      .map(({ id }) =>
+        this.#action === 'cancel'
+          ? cancelCommand(name, id)
+          : ({ op: 'changejob', name, id, how: isRetry ? 'retry' : 'cancel' } as const),
+      );
+    if (steps.length > 0) await this.#count({ op: 'transaction', conditions: [], steps });
+  }
+
+  async #count(command: KvCommand): Promise<KvResult> {
+    const result = await this.#execute(command);
+    for (const each of result.kind === 'results' ? result.results : [result])
+      if (each.kind === 'integer') this.changed += Number(each.value);
+    return result;
+  }
+}

@@ -1,0 +1,254 @@
+import { randomBytes } from 'node:crypto';
+import { type KvCommand, type KvResult, latin1Of, needsVersion } from '@smalti/keyspace';
+import { RANDOM_ID_BYTES, SCHEDULE_QUEUE_PREFIX, shownId } from '@smalti/keyspace/wire';
+import {
+  gatewayOf,
+  guardedHandle,
+  type KvService,
+  percentEncoded,
+  showCommand,
+  storedText,
+} from '@smalti/node/internal';
+import type { JobsChanged } from '@smalti/node/view';
+import { type Context, Hono } from 'hono';
+import { queueView } from '../../listings/listings.ts';
+import { askerOf, checkToken } from '../../requests/admin-token.ts';
+import { handleOf } from '../../requests/group-handles.ts';
+import { HttpError, toHttpError } from '../../requests/http-error.ts';
+import {
+  badRequest,
+  idsOf,
+  nameOf,
+  notFoundText,
+  pauseMsOf,
+  stateOf,
+} from '../../requests/job-parameters.ts';
+import { timeoutOf } from '../../requests/parameters.ts';
+import { type HttpEnv, rawPath } from '../../requests/raw-path.ts';
+import { openGroup } from '../kv-routes.ts';
+import { cancelCommand, type JobAction, JobChanges, STATES_OF_ACTION } from './job-changes.ts';
+
+/** The admin routes that change queues, jobs and schedules. Each needs the admin token, and is recorded in the audit log. */
+export function changeRoutes(service: KvService, token: string | null): Hono<HttpEnv> {
+  const app = new Hono<HttpEnv>({ getPath: rawPath });
+
+  const post = (path: string, prepare: (context: Context<HttpEnv>) => Change): void => {
+    app.post(path, async (context) => {
+      checkToken(context, token);
+      const { detail, run } = prepare(context);
+      const timeoutMs = timeoutOf(context);
+      const record = (outcome: string): void =>
+        service.recordOrder?.({ order: 'jobs', detail: detail(), by: askerOf(context), outcome });
+      try {
+        // Do a linearizable read first, because the change selects its jobs from the local state.
+        await handleOf(context, await openGroup(service)).query({ op: 'dbsize' }, 'strong', { timeoutMs });
+        const answer = await run();
+        record(answer.done ? 'done' : 'TIMEOUT the request ended before it had reached all jobs');
+        return context.json(answer);
+      } catch (error) {
+        const { code, message } = toHttpError(error);
+        record(`${code} ${message}`);
+        throw error;
+      }
+    });
+  };
+
+  const changeQueue = async (
+    context: Context<HttpEnv>,
+    command: KvCommand & { readonly name: string },
+  ): Promise<JobsChanged> => {
+    checkQueueExists(service, command.name);
+    const result = await execute(context, service, command);
+    return { changed: countIn(result.kind === 'results' ? result.results[0] : result), done: true };
+  };
+
+  const changesOf = (context: Context<HttpEnv>, name: string, action: JobAction): JobChanges =>
+    new JobChanges(service.machine, (command) => execute(context, service, command), name, action);
+
+  for (const action of ['pause', 'resume'] as const) {
+    post(`/admin/queues/${action}`, (context) => {
+      const name = nameOf(context, 'queue');
+      const unchanged = { events: null, keyConcurrency: null, rate: null };
+      return {
+        detail: () => `${action} queue ${percentEncoded(name)}`,
+        run: () => changeQueue(context, { op: 'configure', name, paused: action === 'pause', ...unchanged }),
+      };
+    });
+  }
+
+  // A node of release 0.3.0 would ignore a parameter of `pause`, and pause the queue until it is resumed. So this is a route of its own.
+  post('/admin/queues/pause-for', (context) => {
+    const [name, pauseMs] = [nameOf(context, 'queue'), pauseMsOf(context)];
+    const unchanged = { queueConcurrency: null, keyRate: null, keepDead: null };
+    return {
+      detail: () => `pause queue ${percentEncoded(name)} for ${pauseMs / 1_000} s`,
+      run: () => changeQueue(context, { op: 'setlimits', name, pauseMs, ...unchanged }),
+    };
+  });
+
+  post('/admin/queues/delete', (context) => {
+    const name = nameOf(context, 'queue');
+    return {
+      detail: () => `delete queue ${percentEncoded(name)}`,
+      run: () => changeQueue(context, { op: 'deletequeue', name }),
+    };
+  });
+
+  post('/admin/queues/drain', (context) => {
+    const name = nameOf(context, 'queue');
+    const [changes, shouldStop] = [changesOf(context, name, 'delete'), stopCondition(context)];
+    return {
+      detail: () => `drain queue ${percentEncoded(name)} (${jobCount(changes.changed)})`,
+      run() {
+        checkQueueExists(service, name);
+        return changes.drain(shouldStop);
+      },
+    };
+  });
+
+  for (const action of ['retry', 'delete', 'cancel'] as const) {
+    post(`/admin/jobs/${action}`, (context) => {
+      const [name, ids, state] = [
+        nameOf(context, 'queue'),
+        idsOf(context),
+        stateOf(context, STATES_OF_ACTION[action]),
+      ];
+      if ((ids === null) === (state === null))
+        throw badRequest('select the jobs with either id=ID,ID or state=STATE');
+      const [changes, shouldStop] = [changesOf(context, name, action), stopCondition(context)];
+      const selection = state ?? ids?.map(shownId).join(', ');
+      return {
+        detail: () =>
+          `${action} ${jobCount(changes.changed)} of queue ${percentEncoded(name)} (${selection})`,
+        run() {
+          checkQueueExists(service, name);
+          // The selection may be empty, and the request must not look like a success at a version that cannot cancel.
+          if (action === 'cancel') checkVersion(service, cancelCommand(name, ''));
+          return state === null ? changes.byId(ids ?? []) : changes.byState(state, shouldStop);
+        },
+      };
+    });
+  }
+
+  for (const [path, scheduleOf] of [
+    ['/admin/schedules', declaredSchedule],
+    ['/admin/stored-schedules', storedSchedule],
+  ] as const) {
+    post(`${path}/delete`, (context) => {
+      const { description, deletion, absence } = scheduleOf(context);
+      return {
+        detail: () => `delete ${description}`,
+        async run() {
+          if (countIn(await execute(context, service, deletion)) === 0) throw absence();
+          return { changed: 1, done: true };
+        },
+      };
+    });
+
+    post(`${path}/run`, (context) => {
+      const { description, name, id, absence } = scheduleOf(context);
+      return {
+        detail: () => `run ${description}`,
+        async run() {
+          const random = latin1Of(
+            service.ports?.random.bytes(RANDOM_ID_BYTES) ?? randomBytes(RANDOM_ID_BYTES),
+            0,
+          );
+          const result = await execute(context, service, { op: 'runschedule', name, id, random });
+          if (result.kind !== 'value' || result.value === null) throw absence();
+          return { changed: 1, done: true, id: shownId(result.value) };
+        },
+      };
+    });
+  }
+  return app;
+}
+
+/** The schedule that a request names. */
+interface NamedSchedule {
+  /** The name of its queue, and its id there. The id of a declared schedule is empty. */
+  readonly name: string;
+  readonly id: string;
+  readonly description: string;
+  readonly deletion: KvCommand;
+  absence(): HttpError;
+}
+
+function declaredSchedule(context: Context<HttpEnv>): NamedSchedule {
+  const given = nameOf(context, 'schedule');
+  const name = SCHEDULE_QUEUE_PREFIX + given;
+  return {
+    name,
+    id: '',
+    description: `schedule ${percentEncoded(given)}`,
+    deletion: { op: 'unschedule', name },
+    absence: () => notFound('schedule', given),
+  };
+}
+
+function storedSchedule(context: Context<HttpEnv>): NamedSchedule {
+  const [name, id] = [nameOf(context, 'queue'), nameOf(context, 'schedule')];
+  if (id === '') throw badRequest('the parameter schedule is empty: give the id of a stored schedule');
+  return {
+    name,
+    id,
+    description: `schedule ${percentEncoded(id)} of queue ${percentEncoded(name)}`,
+    deletion: { op: 'deleteschedules', name, ids: [id] },
+    absence: () =>
+      notFound('schedule', id, showCommand(['smalti', 'schedules', '--queue', storedText(name)])),
+  };
+}
+
+/** A validated request. */
+interface Change {
+  /** Describes the change for the audit log, after it has run or failed. */
+  detail(): string;
+  run(): Promise<JobsChanged>;
+}
+
+/** Returns a function that is true once the request has timed out, or its client has disconnected. */
+function stopCondition(context: Context<HttpEnv>): () => boolean {
+  const deadline = performance.now() + timeoutOf(context);
+  return () => performance.now() >= deadline || context.req.raw.signal.aborted;
+}
+
+function checkVersion(service: KvService, command: KvCommand): void {
+  const gateway = gatewayOf(service);
+  const needed = needsVersion(command);
+  if (needed > gateway.version) {
+    const text = `this change needs machine version ${needed}, but the group runs at version ${gateway.version}: upgrade all members first`;
+    throw new HttpError(409, 'REJECTED', text, 'not-applied');
+  }
+}
+
+async function execute(context: Context<HttpEnv>, service: KvService, command: KvCommand): Promise<KvResult> {
+  checkVersion(service, command);
+  const handle = guardedHandle(handleOf(context, await openGroup(service)), gatewayOf(service));
+  const { result } = await handle.execute(command, { timeoutMs: timeoutOf(context) });
+  if (result.kind === 'error') throw new HttpError(409, 'REJECTED', result.message, 'not-applied');
+  return result;
+}
+
+/** A mistyped name must not look like a success, or create a paused queue. */
+function checkQueueExists({ machine }: KvService, name: string): void {
+  if (queueView(machine, name).bytes === 0) throw notFound('queue', name);
+}
+
+function notFound(kind: 'queue' | 'schedule', name: string, command = `smalti ${kind}s`): HttpError {
+  return new HttpError(
+    404,
+    'NOT_FOUND',
+    notFoundText(kind, name, command),
+    'not-applied',
+    null,
+    `no-${kind}`,
+  );
+}
+
+function jobCount(count: number): string {
+  return `${count} ${count === 1 ? 'job' : 'jobs'}`;
+}
+
+function countIn(result: KvResult | undefined): number {
+  return result?.kind === 'integer' ? Number(result.value) : 0;
+}

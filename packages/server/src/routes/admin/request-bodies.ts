@@ -1,0 +1,74 @@
+import { type Member, toIncarnation, toPeerId } from '@smalti/core';
+import { decodeText, unreachable } from '@smalti/node/internal';
+import type { GroupStatus } from '@smalti/raft';
+import type { Context } from 'hono';
+import { HttpError } from '../../requests/http-error.ts';
+import type { HttpEnv } from '../../requests/raw-path.ts';
+import { readBody } from '../../requests/read-body.ts';
+
+const MAX_BYTES = 4_096;
+const FIELDS = ['id', 'incarnation', 'address', 'preference'];
+const PREFERENCES = ['normal', 'reluctant', 'observer'] as const;
+
+type Wanted = Readonly<Record<string, string | undefined>>;
+
+/**
+ * Parses the JSON body of a request to add a member. `id` is required. `incarnation`, `address` and `preference` default to what
+ * this node knows from the configuration and its peer connections.
+ *
+ * @throws HttpError `BAD_REQUEST`.
+ */
+export async function readNewMember(context: Context<HttpEnv>, status: GroupStatus): Promise<Member> {
+  const wanted = parse(decodeText(await readBody(context, MAX_BYTES)));
+  const { id = '' } = wanted;
+  const known = [...status.members, ...status.bonds].filter((each) => {
+    return each.id === id && (wanted.incarnation === undefined || each.incarnation === wanted.incarnation);
+  });
+  const incarnations = [...new Set(known.map(({ incarnation }) => incarnation))];
+  const { incarnation = incarnations[0] } = wanted;
+  if (incarnation === undefined || incarnations.length > 1) {
+    const why =
+      incarnations.length > 1
+        ? `${status.id} knows several incarnations of it (${incarnations.join(', ')})`
+        : `it is not a member and is not connected to ${status.id}`;
+    throw bad(`cannot identify ${id}: ${why}; give the incarnation from its /status`);
+  }
+  const member = status.members.find((each) => each.id === id && each.incarnation === incarnation);
+  const address = wanted.address ?? known.find((each) => each.address !== '')?.address ?? '';
+  const preference = wanted.preference ?? member?.preference ?? 'normal';
+  try {
+    const found = PREFERENCES.find((each) => each === preference);
+    if (found === undefined) throw new RangeError(`preference must be one of ${PREFERENCES.join(', ')}`);
+    if (address === '')
+      throw new RangeError('address is missing: give the address at which the other nodes can reach it');
+    if (address.length > 256) throw new RangeError('address must have at most 256 characters');
+    const others = status.members.flatMap((each) => (each.id === id ? [] : [each.address]));
+    const why = wanted.address === undefined ? null : unreachable(address, others);
+    if (why !== null) throw new RangeError(`${why}: give an address at which they can reach ${id}`);
+    return { id: toPeerId(id), incarnation: toIncarnation(incarnation), address, preference: found };
+  } catch (error) {
+    throw bad((error as Error).message);
+  }
+}
+
+function parse(text: string): Wanted {
+  let value: unknown;
+  try {
+    value = JSON.parse(text);
+  } catch {
+    throw bad('the body must be JSON, such as {"id": "n4"}');
+  }
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) {
+    throw bad('the body must be a JSON object, such as {"id": "n4"}');
+  }
+  for (const [name, each] of Object.entries(value)) {
+    if (!FIELDS.includes(name))
+      throw bad(`unknown field ${JSON.stringify(name.slice(0, 40))}; expected one of ${FIELDS.join(', ')}`);
+    if (typeof each !== 'string') throw bad(`${name} must be a string`);
+  }
+  return value as Wanted;
+}
+
+function bad(message: string): HttpError {
+  return new HttpError(400, 'BAD_REQUEST', message, 'not-applied');
+}

@@ -1,0 +1,119 @@
+import { SmaltiError } from '@smalti/core';
+import {
+  conditionBytes,
+  guardConditions,
+  type KvCommand,
+  type KvCondition,
+  type KvMachine,
+  type KvPlainCommand,
+  type KvResult,
+  textOf,
+} from '@smalti/keyspace';
+import { HttpError, toHttpError } from '../requests/http-error.ts';
+import {
+  etagOf,
+  failedHeader,
+  type Preconditions,
+  preconditionFailed,
+  type Resource,
+} from '../requests/preconditions.ts';
+
+/** The maximum number of attempts at a conditional write. The write is evaluated again whenever its key changes before the commit. */
+const MAX_ATTEMPTS = 100;
+/** A larger value is not copied into the log entry for comparison. A `guard` command detects changes to its key instead. */
+const MAX_COMPARED_BYTES = 4 * 1024;
+
+/** The command of a `PUT` or a `DELETE`. */
+export type KeyWrite = Extract<KvPlainCommand, { readonly op: 'set' | 'del' }>;
+
+/** The parts of the node and of the request that a conditional write needs. */
+export interface ConditionalWriteDeps {
+  readonly machine: KvMachine;
+  /**
+   * True if the request has a sequence number in a client session. The request must then submit exactly one log entry, and a resent
+   * request gets that entry's result.
+   */
+  readonly isNumbered: boolean;
+  /** Resolves when `machine` has every write that was acknowledged before the call. */
+  readBarrier(): Promise<unknown>;
+  /** Runs a `guard` command for the key, outside the request's session. */
+  guard(): Promise<KvResult>;
+  /** Runs the command of the request. */
+  execute(command: KvCommand): Promise<KvResult>;
+}
+
+/**
+ * Runs a write if its preconditions hold, atomically, and returns its result. This node evaluates the headers against the current value, and
+ * the state machine applies the write only if the key still holds that value.
+ *
+ * @throws HttpError 412 if a precondition is false, or 503 if the key keeps changing.
+ */
+export async function writeIf(
+  preconditions: Preconditions,
+  key: string,
+  write: KeyWrite,
+  deps: ConditionalWriteDeps,
+): Promise<KvResult> {
+  const single = singleCommand(preconditions, write);
+  if (single !== null) {
+    const result = await deps.execute(single);
+    if (result.kind === 'value') throw preconditionFailed('not-applied');
+    return result;
+  }
+  for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+    await preparing(deps.readBarrier());
+    const current = deps.machine.conditionOn(key);
+    const resource = await resourceOf(current);
+    // RFC 9110, section 13.2.1: preconditions are ignored if the request would get 404 without them.
+    const passes = (write.op === 'del' && !resource.exists) || failedHeader(preconditions, resource) === null;
+    if (!passes && !deps.isNumbered) throw preconditionFailed('not-applied');
+    const conditions = passes ? await preparing(unchanged(current, deps)) : [never(key)];
+    const result = await deps.execute({ op: 'transaction', conditions, steps: passes ? [write] : [] });
+    if (result.kind === 'results' && result.results[0] !== undefined) return result.results[0];
+    if (deps.isNumbered) throw preconditionFailed('not-applied');
+  }
+  const message = `the key changed ${MAX_ATTEMPTS} times while this conditional write was in flight: retry`;
+  throw new HttpError(503, 'OVERLOADED', message, 'not-applied', 100);
+}
+
+/** Returns one command that does the whole job, if the preconditions only ask whether the key exists. */
+function singleCommand({ ifMatch, ifNoneMatch }: Preconditions, write: KeyWrite): KeyWrite | null {
+  if (ifMatch === '*' && ifNoneMatch === null) return write.op === 'set' ? { ...write, when: 'xx' } : write;
+  return ifMatch === null && ifNoneMatch === '*' && write.op === 'set' ? { ...write, when: 'nx' } : null;
+}
+
+async function resourceOf(current: KvCondition): Promise<Resource> {
+  if (!('held' in current)) return { exists: true, etag: null };
+  const { held } = current;
+  return held === null ? { exists: false, etag: null } : { exists: true, etag: await etagOf(textOf(held)) };
+}
+
+/** Returns conditions that hold only while the key is unchanged. */
+async function unchanged(current: KvCondition, deps: ConditionalWriteDeps): Promise<KvCondition[]> {
+  if (conditionBytes(current) <= MAX_COMPARED_BYTES) return [current];
+  try {
+    const guarded = await deps.guard();
+    // The guard detects changes made after its own log entry, and this check detects earlier changes.
+    return deps.machine.holds(current) ? guardConditions([current.key], guarded) : [never(current.key)];
+  } catch (error) {
+    // The gateway refuses `guard` commands before state machine version 4, and when memory is full.
+    if (error instanceof SmaltiError && ['REJECTED', 'OUT_OF_MEMORY'].includes(error.code)) return [current];
+    throw error;
+  }
+}
+
+/** Returns a condition that is always false: no lease has the token 0. */
+function never(key: string): KvCondition {
+  return { key, member: '', token: 0 };
+}
+
+/** Waits for a step that precedes the write. If that step fails, the write was certainly not applied. */
+async function preparing<T>(step: Promise<T>): Promise<T> {
+  try {
+    return await step;
+  } catch (error) {
+    if (!(error instanceof SmaltiError)) throw error;
+    const { status, code, message, retryAfterMs } = toHttpError(error);
+    throw new HttpError(status, code, message, 'not-applied', retryAfterMs);
+  }
+}

@@ -1,0 +1,204 @@
+import { setImmediate } from 'node:timers/promises';
+import type { ClientSessionId, Cursor } from '@smalti/core';
+import type { KvCommand, KvResult } from '@smalti/keyspace';
+import { gatewayOf, guardedHandle, type KvGroup, type KvService } from '@smalti/node/internal';
+import type { CommandOptions, Consistency } from '@smalti/raft';
+import type { Context } from 'hono';
+import { Hono } from 'hono';
+import { handleOf } from '../requests/group-handles.ts';
+import { HttpError, noSuchPath } from '../requests/http-error.ts';
+import { etagOf, isNotModified, preconditionsOf } from '../requests/preconditions.ts';
+import { decodeKey, type HttpEnv, rawPath } from '../requests/raw-path.ts';
+import { readBody } from '../requests/read-body.ts';
+import { wholeNumber } from '../requests/whole-number.ts';
+import { type KeyWrite, writeIf } from './conditional-write.ts';
+
+export const KEY_PATH = '/kv/';
+/** A longer value is sent in pieces of this size. */
+const PIECE_BYTES = 256 * 1024;
+const MAX_AGE_MS = 86_400_000;
+
+/** `GET`, `PUT` and `DELETE /kv/{key}`: raw bytes, linearizable unless asked otherwise, and conditional by ETag. */
+export function kvRoutes(service: KvService, maxValueBytes: number): Hono<HttpEnv> {
+  const app = new Hono<HttpEnv>({ getPath: rawPath });
+
+  app.use(`${KEY_PATH}*`, (context, next) => {
+    // The pattern also matches the path without its trailing slash.
+    return context.req.path.startsWith(KEY_PATH) ? next() : Promise.reject(noSuchPath());
+  });
+
+  app.get(`${KEY_PATH}*`, async (context) => {
+    const key = keyOf(context);
+    const { signal } = context.req.raw;
+    const consistency = consistencyOf(context);
+    const handle = handleOf(context, await openGroup(service));
+    const answer = await traced(context, service, 'get', () =>
+      handle.query({ op: 'get', key }, consistency, { signal }),
+    );
+    const { result, at, ageMs } = answer;
+    mark(context, at);
+    if (ageMs !== null) context.header('smalti-age-ms', String(ageMs));
+    if (result.kind === 'error') throw wrongType();
+    if (result.kind !== 'value') throw unexpected(result);
+    if (result.value === null) throw notFound();
+    if (isNotModified(context, await etagOf(result.value))) return context.body(null, 304);
+    context.header('content-type', 'application/octet-stream');
+    // A HEAD response has no body from which to derive the length.
+    context.header('content-length', String(result.value.length));
+    if (result.value.length > PIECE_BYTES) return context.body(inPieces(result.value));
+    return context.body(Buffer.from(result.value, 'latin1'));
+  });
+
+  app.put(`${KEY_PATH}*`, async (context) => {
+    const key = keyOf(context);
+    const value = (await readBody(context, maxValueBytes)).toString('latin1');
+    // RFC 9110, section 14.5: reject a partial PUT, because the partial content would replace the whole value.
+    if (context.req.header('content-range') !== undefined) {
+      const message = 'Content-Range is not supported in a PUT: send the whole value';
+      throw new HttpError(400, 'BAD_REQUEST', message, 'not-applied');
+    }
+    const plain = { when: 'always', expiry: 'never', get: false } as const;
+    await write(context, service, key, { op: 'set', key, value, ...plain });
+    context.header('etag', await etagOf(value));
+    return context.body(null, 204);
+  });
+
+  app.delete(`${KEY_PATH}*`, async (context) => {
+    const key = keyOf(context);
+    const result = await write(context, service, key, { op: 'del', keys: [key] });
+    if (result.kind === 'integer' && result.value === 0) throw notFound();
+    return context.body(null, 204);
+  });
+
+  app.all(`${KEY_PATH}*`, (context) => {
+    context.header('allow', 'GET, HEAD, PUT, DELETE');
+    throw new HttpError(405, 'METHOD_NOT_ALLOWED', 'a key supports GET, PUT and DELETE');
+  });
+  return app;
+}
+
+/** Copies a piece of the value only when the socket can take it, so that many readers of a long value need little memory. */
+function inPieces(value: string): ReadableStream<Uint8Array> {
+  let at = 0;
+  return new ReadableStream({
+    async pull(controller) {
+      // A fast client would otherwise get all pieces in one turn of the event loop.
+      await setImmediate();
+      controller.enqueue(Buffer.from(value.slice(at, at + PIECE_BYTES), 'latin1'));
+      at += PIECE_BYTES;
+      if (at >= value.length) controller.close();
+    },
+  });
+}
+
+/** Runs a write through the gateway, under the preconditions of its request. */
+async function write(
+  context: Context<HttpEnv>,
+  service: KvService,
+  key: string,
+  command: KeyWrite,
+): Promise<KvResult> {
+  const [preconditions, number] = [preconditionsOf(context), numberOf(context)];
+  const handle = guardedHandle(handleOf(context, await openGroup(service)), gatewayOf(service));
+  const execute = async (sent: KvCommand): Promise<KvResult> => {
+    const { result, at } = await traced(context, service, command.op, () => handle.execute(sent, number));
+    mark(context, at);
+    return result;
+  };
+  if (preconditions === null) return await execute(command);
+  const { signal } = context.req.raw;
+  return await writeIf(preconditions, key, command, {
+    machine: service.machine,
+    isNumbered: number.as !== undefined,
+    readBarrier: () => handle.query({ op: 'exists', keys: [] }, 'strong', { signal }),
+    guard: async () => (await handle.execute({ op: 'guard', keys: [key] })).result,
+    execute,
+  });
+}
+
+function traced<Answer extends { readonly at: Cursor }>(
+  context: Context<HttpEnv>,
+  { tracer = null }: KvService,
+  operation: string,
+  work: () => Promise<Answer>,
+): Promise<Answer> {
+  return tracer === null ? work() : tracer.ofRequest(operation, context.req.header('traceparent'), work);
+}
+
+/** Returns the request's client session and sequence number, if it has them. A resent request is then applied only once. */
+function numberOf(context: Context<HttpEnv>): CommandOptions {
+  const session = context.req.header('smalti-session');
+  if (session === undefined) return {};
+  const sequence = headerNumber(context, 'smalti-number') ?? 0;
+  const through = headerNumber(context, 'smalti-read') ?? 0;
+  return { as: { session: session as ClientSessionId, sequence }, through };
+}
+
+function headerNumber(context: Context<HttpEnv>, name: string): number | null {
+  const text = context.req.header(name);
+  if (text === undefined) return null;
+  if (/^\d{1,15}$/.test(text)) return Number(text);
+  throw new HttpError(400, 'BAD_REQUEST', `${name} must be an integer of at least 0`, 'not-applied');
+}
+
+/** Sets the headers with the log position of the response. */
+function mark(context: Context<HttpEnv>, at: Cursor): void {
+  context.header('smalti-index', String(at.index));
+  context.header('smalti-term', String(at.term));
+}
+
+export function keyOf(context: Context<HttpEnv>): string {
+  return decodeKey(context.req.path.slice(KEY_PATH.length));
+}
+
+/**
+ * Parses the read consistency. `strong`, the default, is linearizable, and `weak` reads the local state. `maxAge` reads the local
+ * state if it is known to be at most that many milliseconds old, and is otherwise strong.
+ */
+function consistencyOf(context: Context<HttpEnv>): Consistency {
+  const maxAge = context.req.query('maxAge');
+  const named = context.req.query('consistency');
+  if (maxAge !== undefined) {
+    if (named !== undefined) {
+      throw new HttpError(
+        400,
+        'BAD_REQUEST',
+        'maxAge and consistency cannot be combined: give only one of them',
+      );
+    }
+    return {
+      maxAgeMs: wholeNumber('maxAge', maxAge, MAX_AGE_MS, 'the maximum staleness in milliseconds'),
+    };
+  }
+  const text = named ?? 'strong';
+  if (text === 'strong' || text === 'weak') return text;
+  const shown = JSON.stringify(text.slice(0, 40));
+  throw new HttpError(400, 'BAD_REQUEST', `consistency=${shown}: must be strong or weak`);
+}
+
+/** Waits for the log to be open. @throws HttpError `NOT_READY` if that takes too long. */
+export async function openGroup(service: KvService): Promise<KvGroup> {
+  if (service.group === null) await service.opened();
+  const { group } = service;
+  if (group === null) {
+    throw new HttpError(503, 'NOT_READY', 'this node is starting or shutting down', 'not-applied');
+  }
+  return group;
+}
+
+/** Throws unless this node may serve weak reads. The caller then reads the local state. */
+export async function checkWeakRead(context: Context<HttpEnv>, service: KvService): Promise<void> {
+  await handleOf(context, await openGroup(service)).query({ op: 'dbsize' }, 'weak');
+}
+
+function notFound(): HttpError {
+  return new HttpError(404, 'KEY_NOT_FOUND', 'key not found');
+}
+
+function wrongType(): HttpError {
+  return new HttpError(409, 'WRONG_TYPE', 'the key holds a collection: read it over the Redis protocol');
+}
+
+function unexpected(result: KvResult): Error {
+  return new Error(`unexpected result from the state machine: ${result.kind}`);
+}

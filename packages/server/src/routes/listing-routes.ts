@@ -1,0 +1,116 @@
+import { JOB_STATES } from '@smalti/keyspace/wire';
+import { type Access, askForWorkers, calendarTimeOf, gatewayOf, type KvService } from '@smalti/node/internal';
+import type { Listing } from '@smalti/node/view';
+import { type Context, Hono } from 'hono';
+import {
+  attentionPage,
+  jobPage,
+  lockPage,
+  type Page,
+  type PageSource,
+  queuePage,
+  queueView,
+  schedulePage,
+  singleJobPage,
+  storedSchedulePage,
+} from '../listings/listings.ts';
+import { idsOf, nameOf, notFoundText, stateOf } from '../requests/job-parameters.ts';
+import { knownReaderOnly, ownPageOnly } from '../requests/page-guard.ts';
+import { binaryParameter } from '../requests/parameters.ts';
+import { type HttpEnv, rawPath } from '../requests/raw-path.ts';
+import { wholeNumber } from '../requests/whole-number.ts';
+import { checkWeakRead } from './kv-routes.ts';
+
+const DEFAULT_ROWS_PER_PAGE = 20;
+const MAX_ROWS_PER_PAGE = 100;
+
+/** Describes what a listing lacks at older state machine versions. Each text applies to its version and to those before it. */
+type Limitations = readonly (readonly [version: number, text: string])[];
+
+const OF_QUEUES: Limitations = [
+  [3, 'running jobs count as delayed, throughput is not measured, and only dead jobs can be changed'],
+  [4, 'a job whose delay or lease has ended counts as waiting only after the next write'],
+];
+
+/**
+ * `/queues`, `/jobs`, `/schedules`, `/stored-schedules` and `/locks`. They read the local state, and have the same access checks as the
+ * dashboard's list of keys.
+ */
+export function listingRoutes(service: KvService, access: Access, token: string | null): Hono<HttpEnv> {
+  const app = new Hono<HttpEnv>({ getPath: rawPath });
+  const { machine } = service;
+
+  const list = (
+    path: string,
+    limitations: Limitations,
+    read: (context: Context<HttpEnv>, from: PageSource) => Page<Listing> | Promise<Page<Listing>>,
+  ): void => {
+    app.get(path, ownPageOnly, knownReaderOnly(access, token), async (context) => {
+      await checkWeakRead(context, service);
+      const [node, time, { version }] = [service.node.id, calendarTimeOf(service), gatewayOf(service)];
+      const notices: string[] = [];
+      if (!service.online) notices.push(`${node} is offline, so its state may be out of date.`);
+      const [, limitation] = limitations.find(([last]) => version <= last) ?? [];
+      if (limitation !== undefined)
+        notices.push(
+          `The group runs at machine version ${version} until all members are upgraded: ${limitation}.`,
+        );
+      // An empty listing would hide a mistyped name.
+      const queue = binaryParameter(context, 'queue');
+      if (queue !== null && queueView(machine, queue).bytes === 0)
+        notices.push(notFoundText('queue', queue, 'smalti queues'));
+      const workers: PageSource['workers'] = async (queues) => {
+        const found = await askForWorkers(
+          service,
+          queues.map(({ name }) => name),
+        );
+        if (found.unreported.length > 0)
+          notices.push(
+            `The workers on ${found.unreported.join(', ')} are not counted: a node that is unreachable or runs an older release does not report them.`,
+          );
+        return found;
+      };
+      const page = await read(context, { machine, time, leadMs: machine.leadMs, workers });
+      context.header('cache-control', 'no-store');
+      return context.json({ node, time, notices, ...page });
+    });
+  };
+
+  list('/queues', OF_QUEUES, (context, from) => queuePage(from, binaryParameter(context, 'after')));
+  list('/queues/attention', [], (context, from) => attentionPage(from, binaryParameter(context, 'after')));
+  list('/jobs', OF_QUEUES, (context, from) => {
+    const name = nameOf(context, 'queue');
+    const [id] = idsOf(context, 1) ?? [];
+    if (id !== undefined) return singleJobPage(from, name, id);
+    const [state, after] = [
+      stateOf(context, JOB_STATES) ?? 'waiting',
+      binaryParameter(context, 'after') ?? '',
+    ];
+    return jobPage(from, name, state, after, limitOf(context, 'jobs'));
+  });
+  list(
+    '/schedules',
+    [
+      [3, 'schedules do not run yet'],
+      [4, 'recent runs are not recorded'],
+    ],
+    (context, from) =>
+      schedulePage(from, binaryParameter(context, 'after'), binaryParameter(context, 'schedule')),
+  );
+  list('/stored-schedules', [[4, 'stored schedules need version 5']], (context, from) =>
+    storedSchedulePage(from, nameOf(context, 'queue'), {
+      after: binaryParameter(context, 'after'),
+      count: limitOf(context, 'schedules'),
+      only: binaryParameter(context, 'schedule'),
+    }),
+  );
+  list('/locks', [[3, 'waiters are not recorded']], (context, from) =>
+    lockPage(from, binaryParameter(context, 'after')),
+  );
+  return app;
+}
+
+function limitOf(context: Context<HttpEnv>, rows: string): number {
+  const limit = context.req.query('limit') ?? String(DEFAULT_ROWS_PER_PAGE);
+  return Math.max(1, wholeNumber('limit', limit, MAX_ROWS_PER_PAGE, `the number of ${rows}`));
+}

@@ -1,0 +1,142 @@
+import {
+  askForBackups,
+  type BackupReport,
+  backupTrouble,
+  type NodeService,
+  nodeTrouble,
+  type PluginStatus,
+} from '@smalti/node/internal';
+import type { MemoryUse } from '@smalti/raft';
+import { type Context, Hono } from 'hono';
+import { HttpError } from '../requests/http-error.ts';
+import { type HttpEnv, rawPath } from '../requests/raw-path.ts';
+import { wholeNumber } from '../requests/whole-number.ts';
+import { checkpointView } from './checkpoint-view.ts';
+import type { Digest } from './digests.ts';
+import { Digests } from './digests.ts';
+import { syncView } from './sync-view.ts';
+
+const DEFAULT_WAIT_MS = 10_000;
+const MAX_WAIT_MS = 300_000;
+/** Frequent pollers should omit the digest, which is recomputed over the whole state after every change. */
+const NO_DIGEST = 'none';
+
+/** `/healthz`, `/readyz` and `/status`. */
+export function statusRoutes(service: NodeService): Hono<HttpEnv> {
+  const app = new Hono<HttpEnv>({ getPath: rawPath });
+  const digests = new Digests(service);
+
+  // HAProxy checks with OPTIONS unless it is given a method, and asks for / unless it is given a path.
+  app.on(['GET', 'OPTIONS'], '/healthz', (context) => context.json({ status: 'alive' }));
+
+  const readiness = (context: Context<HttpEnv>): Response => {
+    if (service.group === null) throw notReady();
+    const why = service.awaitedPeers;
+    if (why) return context.json({ status: 'waiting', why });
+    if (!service.online) {
+      throw new HttpError(503, 'NOT_READY', 'this node has no leader, or has not caught up yet');
+    }
+    const { unsafe } = service.group.status();
+    if (unsafe) throw new HttpError(503, 'NOT_READY', `it is not yet safe to stop another node: ${unsafe}`);
+    return context.json({ status: 'ready' });
+  };
+  app.on(['GET', 'OPTIONS'], '/readyz', readiness);
+  app.options('/', readiness);
+
+  app.get('/status', async (context) => {
+    const { group } = service;
+    if (group === null) throw notReady();
+    // The peers are asked first, so that the digest is as recent as the rest of the status.
+    const backups = context.req.query('backups') === 'true' ? { backups: await askForBackups(service) } : {};
+    const wanted = context.req.query('digest');
+    let digest: Digest | null;
+    // A digest reads the whole state, which a paged node has only on disk.
+    if (wanted === NO_DIGEST || (wanted === undefined && group.status().checkpoints?.paging !== undefined)) {
+      digest = null;
+    } else if (wanted === undefined) {
+      digest = await digests.latest();
+    } else {
+      const index = wholeNumber('digest', wanted, Number.MAX_SAFE_INTEGER, 'the index of a log entry');
+      const timeout = context.req.query('timeout');
+      const what = 'the timeout in milliseconds';
+      const timeoutMs =
+        timeout === undefined ? DEFAULT_WAIT_MS : wholeNumber('timeout', timeout, MAX_WAIT_MS, what);
+      digest = await digests.at(group, index, timeoutMs);
+    }
+    return context.json({ ...statusOf(service, digest), ...backups });
+  });
+
+  for (const path of ['/healthz', '/readyz', '/status']) {
+    app.all(path, (context) => {
+      context.header('allow', 'GET, HEAD');
+      throw new HttpError(405, 'METHOD_NOT_ALLOWED', `${path} supports only GET`);
+    });
+  }
+  return app;
+}
+
+/** The fields that `/status` adds to the status of the group. */
+interface NodeFacts {
+  /** The process id. */
+  readonly pid: number;
+  /** The version of the program. */
+  readonly version: string;
+  /** The `name` and `signature` of the state machine. */
+  readonly machine: { readonly name: string; readonly signature: string };
+  /** The address at which other nodes reach this node. */
+  readonly listen: string;
+  /** The address at which this node serves the Redis protocol; empty if it does not. */
+  readonly resp: string;
+  /**
+   * True while the node leads or follows a leader, once it has applied the previously committed entries. `/readyz` then answers 200,
+   * unless `unsafe` is set.
+   */
+  readonly online: boolean;
+  /** The ports that accept remote clients without a password; null for none. */
+  readonly exposed: string | null;
+  /** This node's memory: `used` and `limit` in bytes. `full` lists the voters that are out of memory, which causes writes to be refused. */
+  readonly memory: (MemoryUse & { readonly full: readonly string[] }) | null;
+  /** The bytes that the data directory has `used`, and the `free` and `total` bytes of its file system, measured every ten seconds; null without a directory. */
+  readonly disk: NonNullable<NodeService['disk']> | null;
+  /** The time `until` which the certificate is valid, and whether TLS is `optional` for clients; null without TLS. */
+  readonly tls: NonNullable<NodeService['tls']> | null;
+  /** This node's archive: its `location`, and on the leader the `index`, `logIndex` and `ageMs` of the last good backup, the last `error` and `warnings`; null without one. */
+  readonly archive: NonNullable<NodeService['archive']>['status'] | null;
+  /** The [backups](#backups) of the whole cluster; null if no node has an archive. Only with `?backups=true`, because the node asks its peers. */
+  readonly backups?: BackupReport | null;
+  /** The `kind`, `name` and `version` of each plugin that this node uses. */
+  readonly plugins: readonly PluginStatus[];
+  /** `sha256` of the whole state at `index`, which is the same on all nodes. */
+  readonly digest: Digest | null;
+}
+
+function statusOf(service: NodeService, digest: Digest | null): NodeFacts & Record<string, unknown> {
+  const { group, node } = service;
+  if (group === null) throw notReady();
+  const { committed, applied, sync, checkpoints, ...status } = group.status();
+  return {
+    ...status,
+    sync: syncView(sync),
+    checkpoints: checkpointView(checkpoints, service.checkpoints?.leases ?? []),
+    committed: committed.index,
+    applied: applied.index,
+    pid: process.pid,
+    version: node.version,
+    machine: { name: service.machine.descriptor.name, signature: service.machine.signature },
+    listen: node.listen,
+    resp: node.resp,
+    online: service.online,
+    exposed: service.exposed ?? null,
+    memory: service.memory == null ? null : { ...service.memory.use, full: service.memory.full },
+    disk: service.disk ?? null,
+    trouble: nodeTrouble({ ...status, checkpoints }, service.memory) ?? backupTrouble(service),
+    tls: service.tls ?? null,
+    archive: service.archive?.status ?? null,
+    plugins: service.plugins?.status ?? [],
+    digest,
+  };
+}
+
+function notReady(): HttpError {
+  return new HttpError(503, 'NOT_READY', 'this node is starting or shutting down');
+}

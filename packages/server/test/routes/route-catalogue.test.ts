@@ -1,0 +1,22 @@
+import { silentLogger } from '@smalti/core';
+import { expect, it } from 'vitest';
+import { DEFAULT_HTTP_LIMITS, routesOf } from '../../src/http/http-server.ts';
+import { HTTP_ROUTES } from '../../src/routes/route-catalogue.ts';
+import { FakeGroup, fakeService } from '../support/fake-group.ts';
+
+it('every path that is served is in the catalogue, and no other', () => {
+  const { routes } = routesOf(fakeService(new FakeGroup()), silentLogger, DEFAULT_HTTP_LIMITS);
+  // Ignore the routes registered for all methods: they are only middleware, and fallbacks for unsupported methods.
+  const served = routes
+    .filter(({ method, path }) => method !== 'ALL' && method !== 'OPTIONS' && !path.startsWith('/page/'))
+    .map(({ method, path }) => `${method} ${path}`);
+  const reported = HTTP_ROUTES.map(({ method, path }) => {
+    const pattern = path
+      .replace('/kv/{key}', '/kv/*')
+      .replace('{ids}', ':nodes')
+      .replace('{index}', ':index')
+      .replace('{count}', ':count');
+    return `${method} ${pattern}`;
+  });
+  expect([...new Set(served)].sort()).toEqual([...reported].sort());
+});
