@@ -8,14 +8,14 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const compiled = process.argv[2];
-const sources = fileURLToPath(new URL('src/dashboard/browser/static', import.meta.url));
+const staticFolder = fileURLToPath(new URL('src/dashboard/browser/static', import.meta.url));
 
 function read(folder, pattern) {
   const names = readdirSync(folder).filter((name) => pattern.test(name));
   return names.map((name) => [name, readFileSync(join(folder, name), 'utf8')]);
 }
 
-const files = [...read(sources, /\.(html|css|svg)$/), ...read(join(compiled, 'browser'), /\.js$/)];
+const files = [...read(staticFolder, /\.(html|css|svg)$/), ...read(join(compiled, 'browser'), /\.js$/)];
 writeFileSync(
   join(compiled, 'embedded-files.js'),
   `export const FILES = new Map(${JSON.stringify(files)});\n`,

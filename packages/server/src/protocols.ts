@@ -12,14 +12,14 @@ const CLIENT_SHARE = 1 / 8;
 /** Creates the Redis and HTTP servers of a node. Each protocol's code is loaded when its port is opened. */
 export const protocols: Protocols = {
   async resp({ service, settings, logger, access, tls }) {
-    const { RespServer } = await import('./resp/index.ts');
+    const { RespServer } = await import('./resp/resp-server.ts');
     return new RespServer(service, logger, respLimits(settings), access, tls);
   },
   async http({ service, settings, logger, access, tls }) {
     // Keep recent changes, because a client that fails over to this node resumes its watches from a point before it connected to this
     // node.
     if (usesKeyspace(service)) service.machine.keepRecentChanges();
-    const { HttpServer } = await import('./http/index.ts');
+    const { HttpServer } = await import('./http/http-server.ts');
     return new HttpServer(service, logger, httpLimits(settings), access, tls);
   },
   async scripts(logger) {

@@ -2,5 +2,5 @@
 export { type CommandWords, commandWords } from '@smalti/cli';
 export { type MetricWords, metricWords, type SettingNames, settingNames } from '@smalti/node';
 export { HTTP_ERROR_CATALOGUE, type HttpErrorWords } from './requests/http-error-catalogue.ts';
-export { type RedisCommandWords, redisCommandWords } from './resp/commands/command-words.ts';
+export { type RedisCommandWords, redisCommandWords } from './resp/commands/table.ts';
 export { HTTP_ROUTES, type HttpRoute } from './routes/route-catalogue.ts';

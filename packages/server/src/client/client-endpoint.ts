@@ -9,7 +9,6 @@ import { processClock } from '../shares/process-clock.ts';
 import { largestOf, type Shares } from '../shares/shares.ts';
 import { ClientConnection } from './client-connection.ts';
 import { type ClientContext, clientContextOf, dismissalOf } from './client-context.ts';
-import { keepAlive } from './keep-alive.ts';
 
 const HELLO_TIMEOUT_MS = 10_000;
 /** A socket is destroyed if its client has not completed the close after this time. */
@@ -21,6 +20,16 @@ const MAX_UNLIMITED_FRACTION = 3 / 4;
 
 /** When the node has no room for a new client, a socket that has not been welcomed after this time gives way. */
 const SLOW_HELLO_MS = 1_000;
+
+/**
+ * An idle socket gets a WebSocket ping at this interval, because proxies close it after 30 to 60 seconds. A browser answers the ping even
+ * in a hidden tab, whose timers may run only once a minute.
+ */
+const PING_MS = 15_000;
+/** A socket is destroyed when this many pings in a row have had no answer. */
+const MAX_UNANSWERED_PINGS = 9;
+/** While a client's frame arrives slowly, the node sends a frame at this interval, because the client's ping is stuck behind its frame. */
+const PROGRESS_MS = 250;
 
 /** A connection's socket, and the memory that it held when it was last measured. */
 interface Client {
@@ -175,4 +184,28 @@ export class ClientEndpoint {
     this.#heldBytes -= this.#clients.get(connection)?.bytes ?? 0;
     this.#clients.delete(connection);
   }
+}
+
+/** Pings an idle socket, destroys a dead one, and calls `progressed` while a frame arrives slowly. */
+export function keepAlive(socket: WebSocket, raw: Socket, progressed: () => void): void {
+  let unanswered = 0;
+  /** When the incoming frame began, or `progressed` was last called for it; null between frames. */
+  let reportedAt: number | null = null;
+  const ended = (): void => {
+    reportedAt = null;
+  };
+  socket.on('message', ended).on('pong', ended).on('ping', ended);
+  raw.prependListener('data', () => {
+    const now = performance.now();
+    unanswered = 0;
+    reportedAt ??= now;
+    if (now - reportedAt < PROGRESS_MS) return;
+    reportedAt = now;
+    progressed();
+  });
+  raw.setTimeout(PING_MS).on('timeout', () => {
+    if (unanswered++ === MAX_UNANSWERED_PINGS) return socket.terminate();
+    socket.ping();
+    raw.setTimeout(PING_MS);
+  });
 }

@@ -10,29 +10,18 @@ import {
 import type { Misfortune } from '@smalti/node/view';
 import { type Context, Hono } from 'hono';
 import { checkToken } from '../requests/admin-token.ts';
-import { HttpError, noSuchPath, pageForBrowsers } from '../requests/http-error.ts';
-import { knownReaderOnly, ownPageOnly } from '../requests/page-guard.ts';
+import { knownReaderOnly, ownPageOnly } from '../requests/cross-origin.ts';
+import { checkWeakRead } from '../requests/group-handles.ts';
+import { HttpError } from '../requests/http-error.ts';
 import { binaryParameter } from '../requests/parameters.ts';
-import { etagOf, isNotModified } from '../requests/preconditions.ts';
+import { etagOf } from '../requests/preconditions.ts';
 import { type HttpEnv, rawPath } from '../requests/raw-path.ts';
-import { checkWeakRead } from '../routes/kv-routes.ts';
+import { noSuchPath, pageForBrowsers } from '../routes/route-catalogue.ts';
 import { keyContent } from './key-content.ts';
 import { keyPage } from './key-pages.ts';
-import { pageFile } from './static-files.ts';
+import { sendFile } from './static-files.ts';
 
 const FAULTS: readonly string[] = ['kill', 'pause', 'cut-off', 'heal'] satisfies Misfortune[];
-
-/** The content security policy: load only from this server, and forbid framing. */
-const POLICY = [
-  "default-src 'none'",
-  "script-src 'self'",
-  "style-src 'self'",
-  "img-src 'self'",
-  "connect-src 'self'",
-  "base-uri 'none'",
-  "form-action 'none'",
-  "frame-ancestors 'none'",
-].join('; ');
 
 /** The routes of the dashboard: the page at `/`, and its files and API under `/page/`. */
 export function pageRoutes(service: NodeService, access: Access, token: string | null): Hono<HttpEnv> {
@@ -41,7 +30,7 @@ export function pageRoutes(service: NodeService, access: Access, token: string |
   app.get('/', (context) => {
     // Clients other than browsers get the list of routes.
     if (!(context.req.header('accept') ?? '').includes('text/html')) throw pageForBrowsers();
-    return file(context, 'index.html');
+    return sendFile(context, 'index.html');
   });
 
   app.use('/page/*', ownPageOnly);
@@ -75,7 +64,7 @@ export function pageRoutes(service: NodeService, access: Access, token: string |
     return answerFirst(context, () => rehearsal.write(wanted === 'on'));
   });
 
-  app.get('/page/:file', (context) => file(context, context.req.param('file')));
+  app.get('/page/:file', (context) => sendFile(context, context.req.param('file')));
   return app;
 }
 
@@ -104,19 +93,6 @@ function addKeyRoutes(app: Hono<HttpEnv>, service: KvService, access: Access, to
     const etag = value?.length === size ? await etagOf(value) : undefined;
     return json(context, JSON.stringify({ ...content, etag }));
   });
-}
-
-async function file(context: Context<HttpEnv>, name: string): Promise<Response> {
-  const found = await pageFile(name);
-  if (found === null) throw noSuchPath();
-  const { type, bytes, tag } = found;
-  context.header('content-security-policy', POLICY);
-  context.header('x-content-type-options', 'nosniff');
-  context.header('referrer-policy', 'no-referrer');
-  context.header('cache-control', 'no-cache');
-  if (isNotModified(context, tag)) return context.body(null, 304);
-  context.header('content-type', type);
-  return context.body(bytes);
 }
 
 function json(context: Context<HttpEnv>, text: string): Response {

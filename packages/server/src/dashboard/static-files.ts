@@ -1,7 +1,11 @@
 import { createHash } from 'node:crypto';
+import type { Context } from 'hono';
+import { isNotModified } from '../requests/preconditions.ts';
+import type { HttpEnv } from '../requests/raw-path.ts';
+import { noSuchPath } from '../routes/route-catalogue.ts';
 
 /** A static file of the dashboard. */
-export interface PageFile {
+interface StaticFile {
   readonly type: string;
   readonly bytes: Uint8Array<ArrayBuffer>;
   readonly tag: string;
@@ -14,10 +18,36 @@ const TYPES: ReadonlyMap<string, string> = new Map([
   ['svg', 'image/svg+xml'],
 ]);
 
-const files = new Map<string, PageFile>();
+/** The content security policy: load only from this server, and forbid framing. */
+const POLICY = [
+  "default-src 'none'",
+  "script-src 'self'",
+  "style-src 'self'",
+  "img-src 'self'",
+  "connect-src 'self'",
+  "base-uri 'none'",
+  "form-action 'none'",
+  "frame-ancestors 'none'",
+].join('; ');
+
+const files = new Map<string, StaticFile>();
+
+/** Responds with a file of the dashboard. */
+export async function sendFile(context: Context<HttpEnv>, name: string): Promise<Response> {
+  const found = await loadFile(name);
+  if (found === null) throw noSuchPath();
+  const { type, bytes, tag } = found;
+  context.header('content-security-policy', POLICY);
+  context.header('x-content-type-options', 'nosniff');
+  context.header('referrer-policy', 'no-referrer');
+  context.header('cache-control', 'no-cache');
+  if (isNotModified(context, tag)) return context.body(null, 304);
+  context.header('content-type', type);
+  return context.body(bytes);
+}
 
 /** Returns a file of the dashboard, or null if there is none. The files are loaded on the first request. */
-export async function pageFile(name: string): Promise<PageFile | null> {
+async function loadFile(name: string): Promise<StaticFile | null> {
   const known = files.get(name);
   if (known !== undefined) return known;
   const text = (await import('#dashboard-files')).FILES.get(name);

@@ -2,44 +2,26 @@ import { createServer, type Server } from 'node:http';
 import type { Socket } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 import { getRequestListener } from '@hono/node-server';
-import type { ErrorCode, Logger } from '@smalti/core';
+import type { Logger } from '@smalti/core';
 import {
   Access,
   boundAddress,
-  CALL_ERROR_CODES,
   listenOn,
   type NodeService,
   type NodeTls,
   type ServerCounts,
-  usesKeyspace,
 } from '@smalti/node/internal';
-import { type Context, Hono } from 'hono';
-import { pageRoutes } from '../dashboard/index.ts';
-import { refusePages } from '../requests/cross-origin.ts';
-import { gone, HttpError, noSuchPath, STATUS, sendError, toHttpError } from '../requests/http-error.ts';
-import { HTTP_ERROR_CATALOGUE } from '../requests/http-error-catalogue.ts';
-import { type HttpEnv, rawPath } from '../requests/raw-path.ts';
-import { adminRoutes } from '../routes/admin/cluster-routes.ts';
-import { changeRoutes } from '../routes/admin/job-routes.ts';
-import { auditRoute } from '../routes/audit-route.ts';
-import { kvRoutes } from '../routes/kv-routes.ts';
-import { listingRoutes } from '../routes/listing-routes.ts';
-import { metricsRoute } from '../routes/metrics-route.ts';
-import { eventRoutes } from '../routes/monitoring-routes.ts';
-import { sessionRoutes } from '../routes/session-routes.ts';
-import { statusRoutes } from '../routes/status-routes.ts';
+import { HttpError } from '../requests/http-error.ts';
 import { processClock } from '../shares/process-clock.ts';
 import { Shares } from '../shares/shares.ts';
 import { DescriptorReserve } from '../sockets/descriptor-reserve.ts';
-import type { TlsAcceptor } from '../sockets/tls-acceptor.ts';
-import { checkAccess } from './check-access.ts';
+import { TlsAcceptor } from '../sockets/tls-acceptor.ts';
+import { routesOf } from './app.ts';
 import { ClientUpgrades, UpgradableRequest } from './client-upgrades.ts';
 import { ConnectionLimit } from './connection-limit.ts';
-import { withinShare } from './enforce-share.ts';
-import { LastAnswers } from './last-answers.ts';
+import { rawAnswer } from './raw-response.ts';
 import { malformed, refuseMalformed } from './refuse-malformed.ts';
-import { oneAtATime } from './request-queue.ts';
-import { secureServer } from './secure-server.ts';
+import { LastAnswers, oneAtATime } from './request-queue.ts';
 
 /** The limits of the HTTP server. */
 export interface HttpLimits {
@@ -71,79 +53,6 @@ const KEEP_ALIVE_MS = 75_000;
 const CHECK_MS = 1_000;
 /** How long a client has to send one more request when the server stops, in milliseconds. */
 const LEAVING_MS = 100;
-
-/** The codes that an error response can have. The error counter starts at 0 for each of them. */
-const RESPONSE_ERROR_CODES: ReadonlySet<string> = new Set([
-  ...Object.keys(HTTP_ERROR_CATALOGUE),
-  ...STATUS.keys(),
-  ...CALL_ERROR_CODES,
-  ...(['CHECKPOINT_FAILED', 'NOT_BLANK', 'ALREADY_BORN'] satisfies ErrorCode[]),
-]);
-
-const KEYSPACE_PATHS = [
-  '/kv/*',
-  '/sessions',
-  '/page/keys',
-  '/page/key',
-  '/queues',
-  '/queues/attention',
-  '/jobs',
-  '/schedules',
-  '/stored-schedules',
-  '/locks',
-  '/admin/queues/*',
-  '/admin/jobs/*',
-  '/admin/schedules/*',
-  '/admin/stored-schedules/*',
-];
-
-function noKeyspace({ machine }: NodeService): HttpError {
-  const text = `this route needs the built-in keyspace, but this node runs the state machine ${machine.descriptor.name}`;
-  return new HttpError(404, 'NOT_FOUND', text, 'not-applied', null, 'no-keyspace');
-}
-
-/** Returns the application with all routes. */
-export function routesOf(
-  service: NodeService,
-  logger: Logger,
-  { maxValueBytes, adminToken }: Omit<HttpLimits, 'maxConnections'>,
-  access = new Access(),
-  shares = new Shares(processClock),
-): Hono<HttpEnv> {
-  const app = new Hono<HttpEnv>({ getPath: rawPath });
-  app.use(refusePages(adminToken));
-  app.use(checkAccess(access, adminToken));
-  if (usesKeyspace(service)) {
-    app.use(withinShare(service, shares, maxValueBytes));
-    app.route('/', kvRoutes(service, maxValueBytes));
-    app.route('/', sessionRoutes(service));
-    app.route('/', listingRoutes(service, access, adminToken));
-    app.route('/', changeRoutes(service, adminToken));
-  } else {
-    for (const path of KEYSPACE_PATHS) app.all(path, () => Promise.reject(noKeyspace(service)));
-  }
-  app.route('/', statusRoutes(service));
-  app.route('/', metricsRoute(service));
-  app.route('/', adminRoutes(service, adminToken, logger));
-  app.route('/', auditRoute(service, adminToken));
-  app.route('/', eventRoutes(service));
-  app.route('/', pageRoutes(service, access, adminToken));
-  for (const code of RESPONSE_ERROR_CODES) service.metrics?.meter.count('http.errors', 0, { code });
-  const refuse = (context: Context<HttpEnv>, error: HttpError): Response => {
-    service.metrics?.meter.count('http.errors', 1, { code: error.code });
-    return sendError(context, error);
-  };
-  app.notFound((context) => refuse(context, noSuchPath()));
-  app.onError((error, context) => {
-    // The client disconnected during the request. That is not a server error, and the response is never received.
-    if (context.req.raw.signal.aborted && 'code' in error && error.code === 'ECONNRESET')
-      return sendError(context, gone());
-    const answer = toHttpError(error);
-    if (answer.code === 'INTERNAL') logger.error('a request failed', { path: context.req.path, error });
-    return refuse(context, answer);
-  });
-  return app;
-}
 
 /** The HTTP server of a node: keys and values, health and status, the admin API and the dashboard. */
 export class HttpServer {
@@ -247,4 +156,30 @@ export class HttpServer {
     this.#tlsAcceptor?.destroy();
     await this.#closed;
   }
+}
+
+/**
+ * Adds TLS to an HTTP server.
+ *
+ * @param isRefused returns true for a connection that has already been refused.
+ */
+function secureServer(server: Server, tls: NodeTls, isRefused: (socket: Socket) => boolean): TlsAcceptor {
+  // The first listener is Node's own HTTP handler. It must get the decrypted socket instead of the raw one.
+  const [speak] = server.listeners('connection') as ((this: Server, socket: Socket) => void)[];
+  if (speak === undefined) throw new Error('this server is not listening');
+  server.off('connection', speak);
+  const acceptor = new TlsAcceptor(tls, {
+    serve: (socket) => speak.call(server, socket),
+    refusal: needsTls(),
+  });
+  server.on('connection', (socket: Socket) => {
+    if (!isRefused(socket)) acceptor.accept(socket);
+  });
+  return acceptor;
+}
+
+function needsTls(): string {
+  const message =
+    'this port accepts only TLS connections: use an https:// URL, or pass --tls or --tls-ca-file to smalti';
+  return rawAnswer(new HttpError(400, 'TLS_REQUIRED', message, 'not-applied'));
 }

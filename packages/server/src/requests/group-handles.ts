@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net';
-import type { KvGroup, KvHandle } from '@smalti/node/internal';
+import type { KvGroup, KvHandle, KvService } from '@smalti/node/internal';
 import type { Context } from 'hono';
+import { HttpError } from './http-error.ts';
 import type { HttpEnv } from './raw-path.ts';
 
 const handles = new WeakMap<Socket, { readonly group: KvGroup; readonly handle: KvHandle }>();
@@ -19,4 +20,19 @@ export function handleOf(context: Context<HttpEnv>, group: KvGroup): KvHandle {
   if (socket.destroyed) close();
   else socket.once('close', close);
   return handle;
+}
+
+/** Waits for the log to be open. @throws HttpError `NOT_READY` if that takes too long. */
+export async function openGroup(service: KvService): Promise<KvGroup> {
+  if (service.group === null) await service.opened();
+  const { group } = service;
+  if (group === null) {
+    throw new HttpError(503, 'NOT_READY', 'this node is starting or shutting down', 'not-applied');
+  }
+  return group;
+}
+
+/** Throws unless this node may serve weak reads. The caller then reads the local state. */
+export async function checkWeakRead(context: Context<HttpEnv>, service: KvService): Promise<void> {
+  await handleOf(context, await openGroup(service)).query({ op: 'dbsize' }, 'weak');
 }

@@ -1,8 +1,7 @@
 import { type ErrorCode, type Outcome, SmaltiError } from '@smalti/core';
 import { Overloaded } from '@smalti/raft';
-import type { Context } from 'hono';
+import type { Context, Next } from 'hono';
 import type { ContentfulStatusCode } from 'hono/utils/http-status';
-import { HTTP_ROUTES } from '../routes/route-catalogue.ts';
 
 /** The stable error codes that the HTTP API adds to the group's. `HTTP_ERROR_CATALOGUE` describes them. */
 export type HttpErrorCode =
@@ -70,18 +69,8 @@ export const STATUS: ReadonlyMap<ErrorCode, ContentfulStatusCode> = new Map([
   ['COMMAND_SKIPPED', 409],
 ]);
 
-/** The API paths, for error messages. */
-const PATHS = [...new Set(HTTP_ROUTES.map(({ path }) => path))].filter((path) => path !== '/').join(', ');
-
-/** Returns the error for an unknown path. */
-export function noSuchPath(): HttpError {
-  return new HttpError(404, 'NOT_FOUND', `not found; the valid paths are ${PATHS}, and / for the dashboard`);
-}
-
-/** Returns the error for a request to `/` that does not accept HTML. */
-export function pageForBrowsers(): HttpError {
-  const text = `the dashboard is served only to requests that accept text/html; the paths for programs are ${PATHS}`;
-  return new HttpError(404, 'NOT_FOUND', text);
+export function badRequest(message: string): HttpError {
+  return new HttpError(400, 'BAD_REQUEST', message, 'not-applied');
 }
 
 /** Returns the error for a request that its client aborted before it was complete. */
@@ -123,4 +112,16 @@ export function sendError(context: Context, error: HttpError): Response {
   if (error.retryAfterMs !== null)
     context.header('retry-after', String(Math.ceil(error.retryAfterMs / 1_000)));
   return context.json(errorBody(error), error.status);
+}
+
+/**
+ * Rejects HEAD on a route that streams. Hono would otherwise run the GET handler and discard the body, which starts a stream that
+ * is never read.
+ *
+ * @throws HttpError 405.
+ */
+export async function noHead(context: Context, next: Next): Promise<void> {
+  if (context.req.method !== 'HEAD') return next();
+  context.header('allow', 'GET');
+  throw new HttpError(405, 'METHOD_NOT_ALLOWED', `${context.req.path} supports only GET`);
 }

@@ -1,15 +1,11 @@
 import { idOf } from '@smalti/keyspace/wire';
 import { checks, percentEncoded, storedText } from '@smalti/node/internal';
 import type { Context } from 'hono';
-import { HttpError } from './http-error.ts';
+import { badRequest } from './http-error.ts';
 import { binaryParameter } from './parameters.ts';
 import type { HttpEnv } from './raw-path.ts';
 
 const MAX_JOB_IDS = 100;
-
-export function badRequest(message: string): HttpError {
-  return new HttpError(400, 'BAD_REQUEST', message, 'not-applied');
-}
 
 /** Returns the name of a queue or a schedule. It is a query parameter, because browsers resolve `..` in a path. */
 export function nameOf(context: Context<HttpEnv>, parameter: 'queue' | 'schedule'): string {

@@ -1,7 +1,6 @@
 import type { Context } from 'hono';
 import { HttpError } from './http-error.ts';
 import { decodeKey, type HttpEnv } from './raw-path.ts';
-import { wholeNumber } from './whole-number.ts';
 
 const DEFAULT_WAIT_MS = 10_000;
 const MAX_WAIT_MS = 300_000;
@@ -33,4 +32,16 @@ export function binaryParameter(context: Context<HttpEnv>, name: string): string
   const query = context.env.incoming.url?.split('?')[1] ?? '';
   const found = query.split('&').find((each) => each.startsWith(`${name}=`));
   return found === undefined ? null : decodeKey(found.slice(name.length + 1));
+}
+
+/** Parses a request parameter. @throws HttpError 400 if it is not an integer from 0 to `max`. */
+export function wholeNumber(name: string, text: string, max: number, what: string): number {
+  const value = /^\d{1,16}$/.test(text) ? Number(text) : Number.NaN;
+  if (value <= max) return value;
+  const shown = JSON.stringify(text.slice(0, 40));
+  throw new HttpError(
+    400,
+    'BAD_REQUEST',
+    `${name}=${shown}: must be ${what}, a whole number of at most ${max}`,
+  );
 }

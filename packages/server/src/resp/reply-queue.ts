@@ -1,4 +1,4 @@
-import { endsWhenRefused } from './execution/ends-when-refused.ts';
+import { endsWhenRefused } from './execution/refusals.ts';
 import { isFailure, nullArray, type Reply, type StreamedReply } from './protocol/reply.ts';
 import { WORD_OVERHEAD } from './protocol/resp-parser.ts';
 import type { ClientCall, RespCommand, StopReason } from './state/command.ts';

@@ -3,7 +3,7 @@ import type { Logger } from '@smalti/core';
 import { unfinishedReadsOf } from '../shares/unfinished-reads.ts';
 import type { ClientMemory, MemoryHolder } from './client-memory.ts';
 import { changesProtocol } from './commands/connection.ts';
-import { refuseCommand, runCommand } from './commands/table.ts';
+import { refuseCommand, runCommand } from './dispatch.ts';
 import { scheduleStep } from './execution/time-slices.ts';
 import { LOADING } from './execution/writes.ts';
 import type { RespLimits } from './protocol/limits.ts';
@@ -11,8 +11,9 @@ import { failure, type StreamedReply } from './protocol/reply.ts';
 import { ProtocolError, RespParser, STRANGER_LIMITS } from './protocol/resp-parser.ts';
 import { ReaderProbe } from './reader-probe.ts';
 import { ReplyQueue, type ReplyQueueOwner } from './reply-queue.ts';
+import type { ClientLink } from './state/client-link.ts';
 import type { ClientCall } from './state/command.ts';
-import { type ClientLink, type ConnectionState, joinAddress } from './state/connection-state.ts';
+import { type ConnectionState, joinAddress } from './state/connection-state.ts';
 import type { Flushable, TurnFlusher } from './turn-flusher.ts';
 
 /** The approximate size of one socket write. */

@@ -1,17 +1,17 @@
 import { setImmediate } from 'node:timers/promises';
 import type { ClientSessionId, Cursor } from '@smalti/core';
 import type { KvCommand, KvResult } from '@smalti/keyspace';
-import { gatewayOf, guardedHandle, type KvGroup, type KvService } from '@smalti/node/internal';
+import { gatewayOf, guardedHandle, type KvService } from '@smalti/node/internal';
 import type { CommandOptions, Consistency } from '@smalti/raft';
-import type { Context } from 'hono';
-import { Hono } from 'hono';
-import { handleOf } from '../requests/group-handles.ts';
-import { HttpError, noSuchPath } from '../requests/http-error.ts';
+import { type Context, Hono } from 'hono';
+import { handleOf, openGroup } from '../requests/group-handles.ts';
+import { HttpError } from '../requests/http-error.ts';
+import { wholeNumber } from '../requests/parameters.ts';
 import { etagOf, isNotModified, preconditionsOf } from '../requests/preconditions.ts';
 import { decodeKey, type HttpEnv, rawPath } from '../requests/raw-path.ts';
 import { readBody } from '../requests/read-body.ts';
-import { wholeNumber } from '../requests/whole-number.ts';
 import { type KeyWrite, writeIf } from './conditional-write.ts';
+import { noSuchPath } from './route-catalogue.ts';
 
 export const KEY_PATH = '/kv/';
 /** A longer value is sent in pieces of this size. */
@@ -73,6 +73,20 @@ export function kvRoutes(service: KvService, maxValueBytes: number): Hono<HttpEn
   app.all(`${KEY_PATH}*`, (context) => {
     context.header('allow', 'GET, HEAD, PUT, DELETE');
     throw new HttpError(405, 'METHOD_NOT_ALLOWED', 'a key supports GET, PUT and DELETE');
+  });
+  return app;
+}
+
+/** `POST /sessions` opens a client session and returns its name. */
+export function sessionRoutes(service: KvService): Hono<HttpEnv> {
+  const app = new Hono<HttpEnv>({ getPath: rawPath });
+  app.post('/sessions', async (context) => {
+    const session = await (await openGroup(service)).openSession();
+    return context.json({ session }, 201);
+  });
+  app.all('/sessions', (context) => {
+    context.header('allow', 'POST');
+    throw new HttpError(405, 'METHOD_NOT_ALLOWED', 'use POST to open a client session');
   });
   return app;
 }
@@ -174,21 +188,6 @@ function consistencyOf(context: Context<HttpEnv>): Consistency {
   if (text === 'strong' || text === 'weak') return text;
   const shown = JSON.stringify(text.slice(0, 40));
   throw new HttpError(400, 'BAD_REQUEST', `consistency=${shown}: must be strong or weak`);
-}
-
-/** Waits for the log to be open. @throws HttpError `NOT_READY` if that takes too long. */
-export async function openGroup(service: KvService): Promise<KvGroup> {
-  if (service.group === null) await service.opened();
-  const { group } = service;
-  if (group === null) {
-    throw new HttpError(503, 'NOT_READY', 'this node is starting or shutting down', 'not-applied');
-  }
-  return group;
-}
-
-/** Throws unless this node may serve weak reads. The caller then reads the local state. */
-export async function checkWeakRead(context: Context<HttpEnv>, service: KvService): Promise<void> {
-  await handleOf(context, await openGroup(service)).query({ op: 'dbsize' }, 'weak');
 }
 
 function notFound(): HttpError {

@@ -14,12 +14,11 @@ import {
   singleJobPage,
   storedSchedulePage,
 } from '../listings/listings.ts';
+import { knownReaderOnly, ownPageOnly } from '../requests/cross-origin.ts';
+import { checkWeakRead } from '../requests/group-handles.ts';
 import { idsOf, nameOf, notFoundText, stateOf } from '../requests/job-parameters.ts';
-import { knownReaderOnly, ownPageOnly } from '../requests/page-guard.ts';
-import { binaryParameter } from '../requests/parameters.ts';
+import { binaryParameter, wholeNumber } from '../requests/parameters.ts';
 import { type HttpEnv, rawPath } from '../requests/raw-path.ts';
-import { wholeNumber } from '../requests/whole-number.ts';
-import { checkWeakRead } from './kv-routes.ts';
 
 const DEFAULT_ROWS_PER_PAGE = 20;
 const MAX_ROWS_PER_PAGE = 100;

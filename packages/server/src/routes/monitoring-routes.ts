@@ -1,12 +1,54 @@
+import { SmaltiError } from '@smalti/core';
 import type { AnyGroup, NodeService } from '@smalti/node/internal';
+import type { GroupEvent } from '@smalti/raft';
 import { type Context, Hono } from 'hono';
 import { stream } from 'hono/streaming';
-import { HttpError } from '../requests/http-error.ts';
-import { noHead } from '../requests/no-head.ts';
+import { checkToken } from '../requests/admin-token.ts';
+import { HttpError, noHead } from '../requests/http-error.ts';
 import { type HttpEnv, rawPath } from '../requests/raw-path.ts';
-import { eventView } from './event-view.ts';
 
+/** The content type of Prometheus's text format. */
+const PROMETHEUS_TEXT = 'text/plain; version=0.0.4; charset=utf-8';
 const SSE = 'text/event-stream';
+
+/** `GET /metrics` serves Prometheus, even while the node is opening its log. */
+export function metricsRoute(service: NodeService): Hono<HttpEnv> {
+  const app = new Hono<HttpEnv>({ getPath: rawPath });
+
+  app.get('/metrics', async (context) => {
+    const { metrics = null } = service;
+    if (metrics === null) throw new HttpError(404, 'NOT_FOUND', 'this node does not collect metrics');
+    const text = await metrics.text();
+    context.header('cache-control', 'no-store');
+    context.header('content-type', PROMETHEUS_TEXT);
+    return context.body(text);
+  });
+
+  app.all('/metrics', (context) => {
+    context.header('allow', 'GET, HEAD');
+    throw new HttpError(405, 'METHOD_NOT_ALLOWED', '/metrics supports only GET');
+  });
+  return app;
+}
+
+/** `GET /audit` returns the admin operations that this node has recorded, oldest first. It needs the admin token. */
+export function auditRoute(service: NodeService, token: string | null): Hono<HttpEnv> {
+  const app = new Hono<HttpEnv>({ getPath: rawPath });
+
+  app.get('/audit', (context) => {
+    checkToken(context, token);
+    const { audit = null, node } = service;
+    if (audit === null) throw new HttpError(503, 'NOT_READY', 'this node is starting, or has no audit log');
+    context.header('cache-control', 'no-store');
+    return context.json({ id: node.id, entries: audit.entries });
+  });
+
+  app.all('/audit', (context) => {
+    context.header('allow', 'GET, HEAD');
+    throw new HttpError(405, 'METHOD_NOT_ALLOWED', '/audit supports only GET');
+  });
+  return app;
+}
 
 /** `GET /events` streams this node's group events from now on, as JSON lines or as server-sent events. */
 export function eventRoutes(service: NodeService): Hono<HttpEnv> {
@@ -39,4 +81,24 @@ function streamEvents(context: Context<HttpEnv>, group: AnyGroup, asStream: bool
       await out.write(asStream ? `event: ${event.type}\ndata: ${text}\n\n` : `${text}\n`);
     }
   });
+}
+
+/** Converts an event to plain data for `/events`. Log positions become indices, as in `/status`. */
+function eventView(event: GroupEvent): Record<string, unknown> {
+  const { time, type, ...rest } = event;
+  return {
+    time,
+    type,
+    ...Object.fromEntries(Object.entries(rest).map(([name, value]) => [name, plain(value)])),
+  };
+}
+
+function plain(value: unknown): unknown {
+  if (value instanceof SmaltiError) return { code: value.code, message: value.message };
+  if (value instanceof Map) return Object.fromEntries(value);
+  if (Array.isArray(value)) return value.map(plain);
+  if (typeof value !== 'object' || value === null) return value;
+  const fields = Object.entries(value);
+  if (fields.length === 2 && 'index' in value && 'term' in value) return value.index;
+  return Object.fromEntries(fields.map(([name, field]) => [name, plain(field)]));
 }

@@ -1,3 +1,5 @@
+import { HttpError } from '../requests/http-error.ts';
+
 /** A route of the HTTP API, as the reference describes it. */
 export interface HttpRoute {
   readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE';
@@ -278,3 +280,17 @@ export const HTTP_ROUTES: readonly HttpRoute[] = [
       'A [backup](backup.md#over-http) with everything that was acknowledged before the request. Without a majority it is an older one, with `smalti-stale: true` and `smalti-age-ms`.',
   },
 ];
+
+/** The API paths, for error messages. */
+const PATHS = [...new Set(HTTP_ROUTES.map(({ path }) => path))].filter((path) => path !== '/').join(', ');
+
+/** Returns the error for an unknown path. */
+export function noSuchPath(): HttpError {
+  return new HttpError(404, 'NOT_FOUND', `not found; the valid paths are ${PATHS}, and / for the dashboard`);
+}
+
+/** Returns the error for a request to `/` that does not accept HTML. */
+export function pageForBrowsers(): HttpError {
+  const text = `the dashboard is served only to requests that accept text/html; the paths for programs are ${PATHS}`;
+  return new HttpError(404, 'NOT_FOUND', text);
+}

@@ -2,19 +2,17 @@ import {
   askForBackups,
   type BackupReport,
   backupTrouble,
+  type KvLease,
   type NodeService,
   nodeTrouble,
   type PluginStatus,
 } from '@smalti/node/internal';
-import type { MemoryUse } from '@smalti/raft';
+import type { CheckpointStatus, MemoryUse, SyncStatus } from '@smalti/raft';
 import { type Context, Hono } from 'hono';
 import { HttpError } from '../requests/http-error.ts';
+import { wholeNumber } from '../requests/parameters.ts';
 import { type HttpEnv, rawPath } from '../requests/raw-path.ts';
-import { wholeNumber } from '../requests/whole-number.ts';
-import { checkpointView } from './checkpoint-view.ts';
-import type { Digest } from './digests.ts';
-import { Digests } from './digests.ts';
-import { syncView } from './sync-view.ts';
+import { type Digest, Digests } from './digests.ts';
 
 const DEFAULT_WAIT_MS = 10_000;
 const MAX_WAIT_MS = 300_000;
@@ -134,6 +132,54 @@ function statusOf(service: NodeService, digest: Digest | null): NodeFacts & Reco
     archive: service.archive?.status ?? null,
     plugins: service.plugins?.status ?? [],
     digest,
+  };
+}
+
+/** Converts the checkpoint status and its leases for `/status`. Log positions become indices. */
+function checkpointView(
+  status: CheckpointStatus | null,
+  leases: readonly KvLease[],
+): Record<string, unknown> | null {
+  if (status === null) return null;
+  const { kept, open, cutting, waiting, ...rest } = status;
+  return {
+    kept: kept.map(({ anchor, ...manifest }) => ({ marker: anchor.index, ...manifest })),
+    open: open === null ? null : { ...open, marker: open.marker.index },
+    cutting: cutting === null ? null : { ...cutting, marker: cutting.marker.index },
+    waiting: waiting?.index ?? null,
+    leases: leases.map(({ root, leftMs }) => ({
+      root,
+      marker: kept.find((manifest) => manifest.root === root)?.anchor.index ?? null,
+      leftMs: Math.round(leftMs),
+    })),
+    ...rest,
+  };
+}
+
+/** Converts the state sync status for `/status`: the current session, the last failure and the totals. */
+function syncView(sync: SyncStatus | null): Record<string, unknown> | null {
+  if (sync === null) return null;
+  const { session, failure, totals } = sync;
+  return { session: session === null ? null : sessionView(session), failure, totals };
+}
+
+function sessionView(session: NonNullable<SyncStatus['session']>): Record<string, unknown> {
+  const { strategy, epoch, position, ceiling, verified, keptBytes, progress } = session;
+  return {
+    strategy,
+    epoch,
+    position: position.index,
+    ceiling,
+    verified: verified.index,
+    phase: progress?.phase ?? 'beginning',
+    bytesDone: progress?.bytesDone ?? 0,
+    bytesTotal: progress?.bytesTotal ?? null,
+    partsReused: progress?.partsReused ?? 0,
+    peers: progress?.peers ?? [],
+    sources: Object.fromEntries(progress?.sources ?? []),
+    remainingMs: progress?.remainingMs ?? null,
+    mostHeldBytes: progress?.mostHeldBytes ?? null,
+    keptBytes,
   };
 }
 

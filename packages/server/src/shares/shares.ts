@@ -1,6 +1,4 @@
 import type { Clock, Timer } from '@smalti/core';
-import { Bucket } from './bucket.ts';
-import type { Tenant } from './tenant.ts';
 
 const MIB = 1024 * 1024;
 
@@ -50,6 +48,38 @@ export interface ShareLimits {
   readonly ticketSharePercent?: number | undefined;
 }
 
+/** A token bucket that may go into debt. Each token takes `intervalMs` to come back. */
+class Bucket {
+  readonly #intervalMs: number;
+  /** The time at which the bucket will be full again. */
+  #fullAt = Number.NEGATIVE_INFINITY;
+
+  constructor(intervalMs: number) {
+    this.#intervalMs = intervalMs;
+  }
+
+  /** Takes tokens, or returns them if `count` is negative. */
+  take(now: number, count: number): void {
+    this.#fullAt = Math.max(this.#fullAt, now) + count * this.#intervalMs;
+  }
+
+  /** Returns the number of tokens that have not come back. */
+  used(now: number): number {
+    return Math.max(0, this.#fullAt - now) / this.#intervalMs;
+  }
+
+  /** Returns the milliseconds until at most `burst` tokens are in use. */
+  waitMs(now: number, burst: number): number {
+    return Math.max(0, this.#fullAt - now - burst * this.#intervalMs);
+  }
+}
+
+/** A connection of a subject, which can be ended to free its resources. */
+export interface Evictable {
+  readonly used: Readonly<Record<Resource, number>>;
+  evict(): void;
+}
+
 /** An account holds the limits and the current usage of one subject, or of all subjects together. */
 export class Account {
   readonly limits: Readonly<Record<Resource, number>>;
@@ -59,7 +89,7 @@ export class Account {
   readonly smallFrames = new Bucket(SMALL_FRAME_INTERVAL_MS);
   readonly sessions: Bucket;
   readonly sessionBurst: number;
-  readonly tenants = new Set<Tenant>();
+  readonly tenants = new Set<Evictable>();
   readonly waiting = new Set<() => void>();
 
   constructor(

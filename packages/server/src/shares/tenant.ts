@@ -4,6 +4,7 @@ import {
   type Account,
   amountsOf,
   BURST_MS,
+  type Evictable,
   largestOf,
   POLL_MS,
   type Resource,
@@ -17,10 +18,10 @@ const SMALL_FRAME_BYTES = 1_024;
 const SMALL_FRAME_BURST = 100;
 
 /** One connection's use of its subject's share. A connection without a limited ticket has no share, and is never held back. */
-export class Tenant {
+export class Tenant implements Evictable {
+  readonly used = amountsOf(() => 0);
   readonly #shares: Shares;
   readonly #evict: () => void;
-  readonly #used = amountsOf(() => 0);
   #account: Account | null = null;
   #isTimed = false;
 
@@ -68,7 +69,7 @@ export class Tenant {
 
   /** Moves everything that the connection uses to the share of this ticket. */
   assign(ticket: Pick<Ticket, 'principal' | 'isLimited'>): void {
-    const used = Object.entries(this.#used) as [Resource, number][];
+    const used = Object.entries(this.used) as [Resource, number][];
     for (const [resource, amount] of used) this.add(resource, -amount);
     this.leave();
     this.#account = /* mark: has-share */ ticket.isLimited ? this.#shares.accountOf(ticket.principal) : null;
@@ -102,14 +103,18 @@ export class Tenant {
       while (pool.used[resource] + amount > pool.limits[resource]) {
         const largest = this.#shares.largest(resource);
         if (largest === undefined || largest.used[resource] <= wanted) return false;
-        const victim = largestOf(largest.tenants, (tenant) => tenant.#used[resource]);
-        if (victim === undefined || victim.#used[resource] === 0) return false;
-        victim.leave();
-        victim.#evict();
+        const victim = largestOf(largest.tenants, (tenant) => tenant.used[resource]);
+        if (victim === undefined || victim.used[resource] === 0) return false;
+        victim.evict();
       }
     }
     this.add(resource, amount);
     return true;
+  }
+
+  evict(): void {
+    this.leave();
+    this.#evict();
   }
 
   /** Returns true if the subject uses any of a resource. */
@@ -119,7 +124,7 @@ export class Tenant {
 
   /** Records the use of a resource, or its release if `amount` is negative. */
   add(resource: Resource, amount: number): void {
-    this.#used[resource] += amount;
+    this.used[resource] += amount;
     if (this.#account === null) return;
     this.#account.used[resource] += amount;
     this.#shares.pool.used[resource] += amount;

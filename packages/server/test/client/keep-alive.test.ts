@@ -1,6 +1,6 @@
 import { EventEmitter } from 'node:events';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { keepAlive } from '../../src/client/keep-alive.ts';
+import { keepAlive } from '../../src/client/client-endpoint.ts';
 
 function keptAlive() {
   const socket = Object.assign(new EventEmitter(), { ping: vi.fn(), terminate: vi.fn() });

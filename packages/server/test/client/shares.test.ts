@@ -7,7 +7,7 @@ import { silentLogger, type TicketGrants } from '@smalti/core';
 import type { KvCommand } from '@smalti/keyspace';
 import { brokerOf, gatewayOf } from '@smalti/node/internal';
 import { afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { routesOf } from '../../src/http/http-server.ts';
+import { routesOf } from '../../src/http/app.ts';
 import { UNKNOWN_JOB_MS } from '../../src/shares/costs.ts';
 import { type ShareLimits, Shares } from '../../src/shares/shares.ts';
 import { Tenant } from '../../src/shares/tenant.ts';

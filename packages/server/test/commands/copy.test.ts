@@ -6,7 +6,7 @@ import { needs } from '@smalti/config/requirements';
 import { SmaltiError, silentLogger } from '@smalti/core';
 import { Redis } from 'ioredis';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
-import { RespServer } from '../../src/resp/index.ts';
+import { RespServer } from '../../src/resp/resp-server.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 import { type RedisServer, startRedis } from '../support/redis-server.ts';
 

@@ -4,7 +4,7 @@ import { freePort } from '@smalti/config/free-port';
 import { SmaltiError, silentLogger } from '@smalti/core';
 import { ARCHIVE_REPORT, type ArchiveStatus, archiveReport } from '@smalti/node/internal';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { HttpServer } from '../../src/http/index.ts';
+import { HttpServer } from '../../src/http/http-server.ts';
 import { archiveStatus, FakeGroup, fakeService } from '../support/fake-group.ts';
 
 const token = 'the-token-of-the-operator';

@@ -19,7 +19,7 @@ import { freePort } from '@smalti/config/free-port';
 import { SmaltiError, silentLogger } from '@smalti/core';
 import { machineOf, OLD_CLUSTER, TestCheckpoints } from '@smalti/fixtures/checkpoints';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { HttpServer } from '../../src/http/index.ts';
+import { HttpServer } from '../../src/http/http-server.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 
 const token = 'the-token-of-the-operator';

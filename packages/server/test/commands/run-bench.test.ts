@@ -2,8 +2,8 @@ import { type BenchSettings, Latencies, runBench } from '@smalti/cli/internal';
 import { freePort } from '@smalti/config/free-port';
 import { silentLogger } from '@smalti/core';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { HttpServer } from '../../src/http/index.ts';
-import { RespServer } from '../../src/resp/index.ts';
+import { HttpServer } from '../../src/http/http-server.ts';
+import { RespServer } from '../../src/resp/resp-server.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 
 let group: FakeGroup;

@@ -2,7 +2,7 @@ import { request } from 'node:http';
 import { silentLogger } from '@smalti/core';
 import { broadcastEvents, ClusterOverview, type Misfortune, type RehearsalView } from '@smalti/node/internal';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { HttpServer } from '../../src/http/index.ts';
+import { HttpServer } from '../../src/http/http-server.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 
 const adminToken = 'the-token-of-the-operator';

@@ -1,7 +1,7 @@
 import { request } from 'node:http';
 import { silentLogger } from '@smalti/core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { HttpServer } from '../../src/http/index.ts';
+import { HttpServer } from '../../src/http/http-server.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 
 let server: HttpServer;

@@ -2,7 +2,7 @@ import { request as httpRequest } from 'node:http';
 import { cursor, SmaltiError, silentLogger, toIndex, toPartName, toPeerId } from '@smalti/core';
 import { type GroupEvent, Overloaded } from '@smalti/raft';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { HttpServer } from '../../src/http/index.ts';
+import { HttpServer } from '../../src/http/http-server.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 import { RawClient } from '../support/raw-client.ts';
 

@@ -9,7 +9,7 @@ import {
   workerCountsOf,
 } from '@smalti/node/internal';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { routesOf } from '../../src/http/http-server.ts';
+import { routesOf } from '../../src/http/app.ts';
 import { archiveStatus, FakeGroup, fakeService } from '../support/fake-group.ts';
 
 let group: FakeGroup;

@@ -13,7 +13,7 @@ import * as api from '@opentelemetry/api';
 import { cursor, SmaltiError, silentLogger, toGroupId } from '@smalti/core';
 import { adaptMeter, allMetrics, CommandTracer, NodeMetrics, reportMetrics } from '@smalti/node/internal';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { HttpServer } from '../../src/http/index.ts';
+import { HttpServer } from '../../src/http/http-server.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 
 /** A `Meter` that records its measurements. */

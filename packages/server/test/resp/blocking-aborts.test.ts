@@ -12,7 +12,7 @@ import {
 import { Leaks } from '@smalti/config/leaks';
 import { onAbort, silentLogger } from '@smalti/core';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { RespServer } from '../../src/resp/index.ts';
+import { RespServer } from '../../src/resp/resp-server.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 import { request } from '../support/raw-client.ts';
 

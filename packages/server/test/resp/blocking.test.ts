@@ -3,7 +3,7 @@ import { until, WAIT_TIMEOUT_MS } from '@smalti/config/until';
 import { silentLogger } from '@smalti/core';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { MAX_HALF_CLOSED_MS } from '../../src/resp/execution/blocking-pop.ts';
-import { RespServer } from '../../src/resp/index.ts';
+import { RespServer } from '../../src/resp/resp-server.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 import { RawClient, request } from '../support/raw-client.ts';
 import { readReplies } from '../support/replies.ts';

@@ -1,7 +1,7 @@
 import { type Logger, silentLogger } from '@smalti/core';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { ClientMemory } from '../../src/resp/client-memory.ts';
-import { RespServer } from '../../src/resp/index.ts';
+import { RespServer } from '../../src/resp/resp-server.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 import { RawClient, request } from '../support/raw-client.ts';
 

@@ -2,7 +2,7 @@
 import { silentLogger } from '@smalti/core';
 import { Redis } from 'ioredis';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { RespServer } from '../../src/resp/index.ts';
+import { RespServer } from '../../src/resp/resp-server.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 
 let group: FakeGroup;

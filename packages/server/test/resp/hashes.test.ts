@@ -1,6 +1,6 @@
 import { silentLogger } from '@smalti/core';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { RespServer } from '../../src/resp/index.ts';
+import { RespServer } from '../../src/resp/resp-server.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 import { RawClient } from '../support/raw-client.ts';
 

@@ -1,8 +1,8 @@
 import { silentLogger } from '@smalti/core';
 import { Redis } from 'ioredis';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { RespServer } from '../../src/resp/index.ts';
 import { MAX_PUSHED_BYTES } from '../../src/resp/resp-connection.ts';
+import { RespServer } from '../../src/resp/resp-server.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 import { RawClient, request } from '../support/raw-client.ts';
 

@@ -1,7 +1,7 @@
 import { silentLogger } from '@smalti/core';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { HttpServer } from '../../src/http/index.ts';
-import { RespServer } from '../../src/resp/index.ts';
+import { HttpServer } from '../../src/http/http-server.ts';
+import { RespServer } from '../../src/resp/resp-server.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 import { RawClient } from '../support/raw-client.ts';
 

@@ -1,7 +1,7 @@
 import { needs } from '@smalti/config/requirements';
 import { silentLogger } from '@smalti/core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { RespServer } from '../../src/resp/index.ts';
+import { RespServer } from '../../src/resp/resp-server.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 import { RawClient, request } from '../support/raw-client.ts';
 import { portOf, type RedisServer, startRedis } from '../support/redis-server.ts';

@@ -1,7 +1,7 @@
 import { silentLogger } from '@smalti/core';
 import { KvStream } from '@smalti/keyspace';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { RespServer } from '../../src/resp/index.ts';
+import { RespServer } from '../../src/resp/resp-server.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 import { RawClient } from '../support/raw-client.ts';
 

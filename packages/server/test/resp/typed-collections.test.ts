@@ -2,7 +2,7 @@ import { Collections, type KeyspaceClient } from '@smalti/collections';
 import { silentLogger } from '@smalti/core';
 import { nodeClock, nodeRandom } from '@smalti/platform-node';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { RespServer } from '../../src/resp/index.ts';
+import { RespServer } from '../../src/resp/resp-server.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 import { RawClient, request } from '../support/raw-client.ts';
 import { readReplies } from '../support/replies.ts';

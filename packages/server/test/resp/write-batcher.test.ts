@@ -2,8 +2,8 @@ import { SmaltiError, silentLogger } from '@smalti/core';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { CommandRun } from '../../src/resp/batching/connection-batcher.ts';
 import { WriteBatcher } from '../../src/resp/batching/write-batcher.ts';
-import { RespServer } from '../../src/resp/index.ts';
 import { DEFAULT_RESP_LIMITS } from '../../src/resp/protocol/limits.ts';
+import { RespServer } from '../../src/resp/resp-server.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 import { RawClient } from '../support/raw-client.ts';
 

@@ -1,7 +1,7 @@
 import { SmaltiError, silentLogger } from '@smalti/core';
 import { ClusterOverview, FOLLOWED } from '@smalti/node/internal';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { HttpServer } from '../../src/http/index.ts';
+import { HttpServer } from '../../src/http/http-server.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 
 const TOKEN = 'the token of the operator';

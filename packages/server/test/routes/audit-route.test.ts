@@ -1,6 +1,6 @@
 import { silentLogger } from '@smalti/core';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { HttpServer } from '../../src/http/index.ts';
+import { HttpServer } from '../../src/http/http-server.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 
 const adminToken = 'the-token-of-the-operator';

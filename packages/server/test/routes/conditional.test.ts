@@ -1,7 +1,7 @@
 import { SmaltiError, silentLogger } from '@smalti/core';
 import type { KvCommand } from '@smalti/keyspace';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { HttpServer } from '../../src/http/index.ts';
+import { HttpServer } from '../../src/http/http-server.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 
 /** The first half of the SHA-256 of `old`. Clients store ETags, so this must not change between releases. */

@@ -1,7 +1,7 @@
 import { silentLogger } from '@smalti/core';
 import { NodeMetrics } from '@smalti/node/internal';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { HttpServer } from '../../src/http/index.ts';
+import { HttpServer } from '../../src/http/http-server.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 
 let service: ReturnType<typeof fakeService>;

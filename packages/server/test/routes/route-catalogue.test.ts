@@ -1,6 +1,7 @@
 import { silentLogger } from '@smalti/core';
 import { expect, it } from 'vitest';
-import { DEFAULT_HTTP_LIMITS, routesOf } from '../../src/http/http-server.ts';
+import { routesOf } from '../../src/http/app.ts';
+import { DEFAULT_HTTP_LIMITS } from '../../src/http/http-server.ts';
 import { HTTP_ROUTES } from '../../src/routes/route-catalogue.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 

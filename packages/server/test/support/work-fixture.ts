@@ -2,7 +2,7 @@ import { silentLogger } from '@smalti/core';
 import { type KvCommand, takenIn } from '@smalti/keyspace';
 import { NO_EXTRAS } from '@smalti/keyspace/wire';
 import { Access, type AuditOrder } from '@smalti/node/internal';
-import { HttpServer } from '../../src/http/index.ts';
+import { HttpServer } from '../../src/http/http-server.ts';
 import { FakeGroup, fakeService } from './fake-group.ts';
 
 export const ADMIN_TOKEN = 'the-token-of-the-operator';

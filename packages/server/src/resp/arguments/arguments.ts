@@ -2,7 +2,8 @@ import { type KvInteger, parseInteger } from '@smalti/keyspace';
 import { failure } from '../protocol/reply.ts';
 import type { Call } from '../state/command.ts';
 import { NOT_AN_INTEGER } from './integers.ts';
-import { SYNTAX } from './set-options.ts';
+
+export const SYNTAX = failure('ERR syntax error');
 
 /** Ends the parsing of a command with an error reply. It is not an `Error`, because it needs no stack trace. */
 class Rejection {

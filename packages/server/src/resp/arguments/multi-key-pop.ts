@@ -1,6 +1,6 @@
 import { failure } from '../protocol/reply.ts';
+import { SYNTAX } from './arguments.ts';
 import { toNatural } from './integers.ts';
-import { SYNTAX } from './set-options.ts';
 
 const NO_KEYS = 'ERR numkeys should be greater than 0';
 

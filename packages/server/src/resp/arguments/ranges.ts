@@ -1,8 +1,8 @@
 import { type KvInteger, type KvQuery, parseInteger } from '@smalti/keyspace';
 import { failure } from '../protocol/reply.ts';
+import { SYNTAX } from './arguments.ts';
 import { NOT_AN_INTEGER } from './integers.ts';
 import { parseScore } from './scores.ts';
-import { SYNTAX } from './set-options.ts';
 
 const NO_SCORE = failure('ERR min or max is not a float');
 const NO_MEMBER = failure('ERR min or max not valid string range item');

@@ -1,7 +1,7 @@
 import { MAX_HASH, parseInteger } from '@smalti/keyspace';
 import { bulk, failure } from '../protocol/reply.ts';
+import { SYNTAX } from './arguments.ts';
 import { NOT_AN_INTEGER } from './integers.ts';
-import { SYNTAX } from './set-options.ts';
 
 export const INVALID_CURSOR = failure('ERR invalid cursor');
 const DEFAULT_COUNT = 10;

@@ -1,8 +1,6 @@
 import type { KvInteger, KvSetIf } from '@smalti/keyspace';
-import { failure } from '../protocol/reply.ts';
+import { SYNTAX } from './arguments.ts';
 import { parseLifetime, type Unit } from './integers.ts';
-
-export const SYNTAX = failure('ERR syntax error');
 
 /** The expiry options, with their unit and whether their time is relative or absolute. */
 const TIMES: Readonly<Record<string, { readonly unit: Unit; readonly from: 'in' | 'at' }>> = {

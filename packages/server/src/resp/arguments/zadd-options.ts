@@ -1,7 +1,7 @@
 import type { KvCommand } from '@smalti/keyspace';
 import { failure } from '../protocol/reply.ts';
+import { SYNTAX } from './arguments.ts';
 import { parseScore } from './scores.ts';
-import { SYNTAX } from './set-options.ts';
 
 type Zadd = Extract<KvCommand, { op: 'zadd' }>;
 type Zincrby = Extract<KvCommand, { op: 'zincrby' }>;

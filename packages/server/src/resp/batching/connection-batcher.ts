@@ -1,7 +1,6 @@
 import { isBatchable, type KvCommand } from '@smalti/keyspace';
-import type { ServerFacts } from '../state/connection-state.ts';
-import type { LastSent } from './active-clients.ts';
 import { type Answered, Steps } from './batch.ts';
+import type { LastSent, WriteBatcher } from './write-batcher.ts';
 
 /** The maximum size of a batch. A larger command is sent alone, because an extra copy of it costs more than a separate log entry. */
 const MAX_BATCH_BYTES = 64 * 1024;
@@ -15,6 +14,14 @@ const LIMITS_BYTES = 32;
 /** A client counts as non-pipelining once it has waited for its replies this many times in a row. */
 const MIN_UNPIPELINED_WAITS = 16;
 
+/** What a connection's batcher reads from its server. */
+interface Server {
+  readonly machineVersion: number;
+  readonly maxCommandBytes: number;
+  readonly connections: number;
+  readonly writeBatcher: WriteBatcher;
+}
+
 /**
  * Batches the commands that one connection sent together into one log entry, so that every node pays most of the per-command overhead only
  * once per batch. If the client waits for its replies, its batch is merged with those of other clients from the same event loop turn.
@@ -22,7 +29,7 @@ const MIN_UNPIPELINED_WAITS = 16;
  * A shared batch is not ordered with the connection's other requests, so none of those requests starts until the batch is answered.
  */
 export class CommandRun {
-  readonly #server: Pick<ServerFacts, 'machineVersion' | 'connections' | 'writeBatcher'>;
+  readonly #server: Server;
   readonly #most: number;
   readonly #send: (command: KvCommand, answered: Answered) => void;
   #gathers = false;
@@ -32,10 +39,7 @@ export class CommandRun {
   /** How many more times the client must wait for its replies before its batches are merged with those of other clients. */
   #toWait = MIN_UNPIPELINED_WAITS;
 
-  constructor(
-    server: Pick<ServerFacts, 'machineVersion' | 'maxCommandBytes' | 'connections' | 'writeBatcher'>,
-    send: (command: KvCommand, answered: Answered) => void,
-  ) {
+  constructor(server: Server, send: (command: KvCommand, answered: Answered) => void) {
     this.#server = server;
     this.#most = Math.min(MAX_BATCH_BYTES, server.maxCommandBytes);
     this.#send = send;

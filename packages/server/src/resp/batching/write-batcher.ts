@@ -2,7 +2,6 @@ import { type Clock, type Scheduler, SmaltiError, type Timer } from '@smalti/cor
 import type { KvHandle, KvService } from '@smalti/node/internal';
 import { NodeScheduler, nodeClock } from '@smalti/platform-node';
 import type { RespLimits } from '../protocol/limits.ts';
-import { ActiveClients, type LastSent } from './active-clients.ts';
 import { Steps } from './batch.ts';
 
 /**
@@ -38,6 +37,9 @@ const OTHERS = 16;
 const APART_MS = 2;
 /** A shorter wait is not worth a timer. */
 const MIN_WAIT_MS = 0.3;
+
+/** The length of a time window, in milliseconds. A client is active during the window of its last request and the next one. */
+const LATELY_MS = 8;
 
 /**
  * Group commit across connections. The commands that arrive in one turn of the event loop, or while many others are in flight, go to the
@@ -165,4 +167,37 @@ export class WriteBatcher {
 /** Returns true if a command was not applied because it could not be encoded or decoded. */
 function isUnreadable(error: unknown): boolean {
   return error instanceof SmaltiError && error.code === 'ENCODING' && error.outcome === 'not-applied';
+}
+
+/** The time window of a client's last request, or null before its first. */
+export interface LastSent {
+  stretch: number | null;
+}
+
+/** Counts the clients that have sent a request recently, and are likely to send another soon. */
+class ActiveClients {
+  #stretch = 0;
+  /** The numbers of clients whose last request was in the current window, and in the previous one. */
+  #now = 0;
+  #before = 0;
+
+  get count(): number {
+    return this.#now + this.#before;
+  }
+
+  /** Advances to `now`, in milliseconds. One call per turn of the event loop is enough. */
+  timeIs(now: number): void {
+    const stretch = Math.floor(now / LATELY_MS);
+    if (stretch === this.#stretch) return;
+    this.#before = stretch === this.#stretch + 1 ? this.#now : 0;
+    this.#now = 0;
+    this.#stretch = stretch;
+  }
+
+  markActive(client: LastSent): void {
+    if (client.stretch === this.#stretch) return;
+    if (client.stretch === this.#stretch - 1) this.#before--;
+    this.#now++;
+    client.stretch = this.#stretch;
+  }
 }

@@ -1,7 +1,7 @@
 import type { KvResult } from '@smalti/keyspace';
+import { SYNTAX } from '../arguments/arguments.ts';
 import { parseSeveral } from '../arguments/multi-key-pop.ts';
 import { parseScore } from '../arguments/scores.ts';
-import { SYNTAX } from '../arguments/set-options.ts';
 import { type Taking, take } from '../execution/blocking-pop.ts';
 import type { Refill } from '../execution/undo-pop.ts';
 import { array, bulk, double, failure, nil, nullArray } from '../protocol/reply.ts';

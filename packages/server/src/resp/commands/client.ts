@@ -1,10 +1,8 @@
-import { type Arguments, parsing, reject, toInteger } from '../arguments/arguments.ts';
-import { SYNTAX } from '../arguments/set-options.ts';
-import { subcommands } from '../arguments/subcommands.ts';
+import { type Arguments, parsing, reject, SYNTAX, toInteger } from '../arguments/arguments.ts';
+import { type Subcommand, subcommands } from '../arguments/subcommands.ts';
 import { bulk, failure, integer, nil, OK, verbatim } from '../protocol/reply.ts';
 import { type Call, type RespCommand, word } from '../state/command.ts';
 import type { ConnectionState } from '../state/connection-state.ts';
-import { clientReply } from './client-reply.ts';
 
 /** The only user. */
 export const USER = 'default';
@@ -20,6 +18,22 @@ const evictionFlag = {
   arity: 3,
   help: '(ON|OFF): Has no effect, because nothing is evicted.',
   run: (call: Call) => (/^(?:on|off)$/i.test(word(call, 2)) ? OK : SYNTAX),
+};
+
+/** `CLIENT REPLY`. The reply queue drops the replies. Published messages and the confirmations of subscriptions are always sent. */
+const clientReply: Subcommand = {
+  arity: 3,
+  help: '(ON|OFF|SKIP): Send replies, send none, or omit the reply to the next command.',
+  run(call) {
+    const { connection } = call;
+    const mode = word(call, 2).toLowerCase();
+    if (connection.transaction.open) return failure('ERR CLIENT REPLY is not allowed inside a transaction');
+    if (mode !== 'on' && mode !== 'off' && mode !== 'skip') return SYNTAX;
+    if (mode !== 'skip' || connection.replyMode !== 'off') connection.replyMode = mode;
+    if (mode !== 'on') return '';
+    call.unmute?.();
+    return OK;
+  },
 };
 
 export const clientCommand: RespCommand = {

@@ -1,8 +1,8 @@
 import { type KvQuery, parseInteger } from '@smalti/keyspace';
+import { SYNTAX } from '../arguments/arguments.ts';
 import { NOT_AN_INTEGER, toNatural } from '../arguments/integers.ts';
 import { parseRangeOptions } from '../arguments/ranges.ts';
 import { parseScore } from '../arguments/scores.ts';
-import { SYNTAX } from '../arguments/set-options.ts';
 import { askList } from '../execution/reads.ts';
 import { submit } from '../execution/writes.ts';
 import { failure } from '../protocol/reply.ts';

@@ -1,4 +1,4 @@
-import { SYNTAX } from '../arguments/set-options.ts';
+import { SYNTAX } from '../arguments/arguments.ts';
 import { array, bulk, failure, integer, map, OK, type Protocol, simple } from '../protocol/reply.ts';
 import { type Call, type RespCommand, word, wrongArity } from '../state/command.ts';
 import { REDIS_VERSION } from '../state/info-text.ts';
@@ -113,7 +113,7 @@ export function changesProtocol({ words, connection: { transaction, protocol } }
   const name = words[0]?.toLowerCase();
   if (name === 'reset') return protocol === 3;
   if (!transaction.open) return name === 'hello';
-  return name === 'exec' && transaction.commands.some(({ command }) => command.name === 'hello');
+  return name === 'exec' && transaction.commands.some((queued) => queued.name === 'hello');
 }
 
 function setReadonly({ connection }: Call, on: boolean): string {

@@ -1,6 +1,6 @@
 import { isDatabase, parseInteger } from '@smalti/keyspace';
+import { SYNTAX } from '../arguments/arguments.ts';
 import { NOT_AN_INTEGER } from '../arguments/integers.ts';
-import { SYNTAX } from '../arguments/set-options.ts';
 import { readMachine } from '../execution/reads.ts';
 import { refuseVersion } from '../execution/refusals.ts';
 import { submit } from '../execution/writes.ts';

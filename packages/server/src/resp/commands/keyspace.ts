@@ -1,9 +1,8 @@
 import { randomInt } from 'node:crypto';
 import { isKeyType, type KvMachine, MAX_DIRECT_STEPS, redisEncodingOf } from '@smalti/keyspace';
-import { type Arguments, parsing, reject } from '../arguments/arguments.ts';
+import { type Arguments, parsing, reject, SYNTAX } from '../arguments/arguments.ts';
 import { isEveryKey, matchesKey } from '../arguments/glob.ts';
 import { cursorOf, pageHead, parseScanOptions, type ScanOptions } from '../arguments/scan-options.ts';
-import { SYNTAX } from '../arguments/set-options.ts';
 import { ask, readMachine, streamedList } from '../execution/reads.ts';
 import { refuseVersion } from '../execution/refusals.ts';
 import { withScanIndex } from '../execution/scan-index.ts';

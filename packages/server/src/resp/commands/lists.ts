@@ -1,7 +1,7 @@
 import { type KvInteger, parseInteger } from '@smalti/keyspace';
+import { SYNTAX } from '../arguments/arguments.ts';
 import { NOT_AN_INTEGER, toNatural } from '../arguments/integers.ts';
 import { parseSeveral } from '../arguments/multi-key-pop.ts';
-import { SYNTAX } from '../arguments/set-options.ts';
 import { ask, askList } from '../execution/reads.ts';
 import { onlyValue, submit } from '../execution/writes.ts';
 import { array, bulk, failure, integer, nil, nullArray } from '../protocol/reply.ts';

@@ -1,7 +1,7 @@
 import { randomInt } from 'node:crypto';
 import { parseInteger } from '@smalti/keyspace';
+import { SYNTAX } from '../arguments/arguments.ts';
 import { NOT_AN_INTEGER } from '../arguments/integers.ts';
-import { SYNTAX } from '../arguments/set-options.ts';
 import { askList } from '../execution/reads.ts';
 import { ARRAY, FIELDS, firstOf, nameOrNil, PAIRED_FIELDS, PAIRED_SCORES } from '../protocol/shapes.ts';
 import { type Call, type RespCommand, word } from '../state/command.ts';

@@ -1,7 +1,7 @@
 import { type KvMachine, type KvQuery, type KvResult, type KvStream, MemberScans } from '@smalti/keyspace';
+import { SYNTAX } from '../arguments/arguments.ts';
 import { matchesKey } from '../arguments/glob.ts';
 import { INVALID_CURSOR, pageHead, parseScanOptions } from '../arguments/scan-options.ts';
-import { SYNTAX } from '../arguments/set-options.ts';
 import { readMachine } from '../execution/reads.ts';
 import { withScanIndex } from '../execution/scan-index.ts';
 import { rendererOf } from '../execution/writes.ts';

@@ -1,20 +1,14 @@
-import { createHash } from 'node:crypto';
 import { parseInteger } from '@smalti/keyspace';
 import { NOT_AN_INTEGER } from '../arguments/integers.ts';
 import { subcommands } from '../arguments/subcommands.ts';
 import { ask } from '../execution/reads.ts';
+import { SCRIPTS_SINCE, sendScript, shaOf } from '../execution/script-calls.ts';
 import { submit } from '../execution/writes.ts';
 import { array, failure, integer } from '../protocol/reply.ts';
-import { toResp2 } from '../protocol/resp-tokens.ts';
 import { type Call, type RespCommand, word } from '../state/command.ts';
 
 const SHA_LENGTH = 40;
 const NO_SCRIPT = failure('NOSCRIPT No matching script. Please use EVAL.');
-
-/** The first state machine version that has scripts. */
-export const SCRIPTS_SINCE = 4;
-const CALL_SOURCE = 'return redis.pcall(unpack(ARGV))';
-const CALL_SHA = shaOf(CALL_SOURCE);
 
 const common = { keys: [0, 0, 0], group: 'scripting', since: SCRIPTS_SINCE } as const;
 const running = { ...common, arity: -3, differs: 'See [scripts](redis-scripts.md).' } as const;
@@ -90,34 +84,19 @@ function evaluate(call: Call, mode: 'write' | 'read', by: 'source' | 'sha'): str
   if (count < 0) return failure("ERR Number of keys can't be negative");
   const [sha, source] = by === 'sha' ? [script.toLowerCase(), null] : [shaOf(script), script];
   const end = 3 + Number(count);
-  return send(call, { op: 'eval', mode, sha, source, keys: words.slice(3, end), args: words.slice(end) });
-}
-
-/** Sends a read as a script that calls it. The leader computes the reply, so the replicas need neither the time nor the same result. */
-export function readOnLeader(call: Call): string | null {
-  return send(call, {
+  return sendScript(call, {
     op: 'eval',
-    mode: 'read',
-    sha: CALL_SHA,
-    source: CALL_SOURCE,
-    keys: [],
-    args: call.words,
-  });
-}
-
-function send(call: Call, request: Extract<Parameters<typeof submit>[1], { op: 'eval' }>): string | null {
-  const { protocol } = call.connection;
-  return submit(call, request, (result, plain) => {
-    if (result.kind !== 'values') return plain(result);
-    call.connection.server.broker.publishForScript(result.values);
-    const reply = result.values[0] ?? '';
-    return protocol === 3 ? reply : toResp2(reply);
+    mode,
+    sha,
+    source,
+    keys: words.slice(3, end),
+    args: words.slice(end),
   });
 }
 
 function load(call: Call): string | null {
   const source = word(call, 2);
-  return send(call, { op: 'eval', mode: 'load', sha: shaOf(source), source, keys: [], args: [] });
+  return sendScript(call, { op: 'eval', mode: 'load', sha: shaOf(source), source, keys: [], args: [] });
 }
 
 function exists(call: Call): string | null {
@@ -133,8 +112,4 @@ function flush(call: Call): string | null {
   if (call.words.length > 3 || !/^a?sync$/i.test(call.words[2] ?? 'sync'))
     return failure('ERR SCRIPT FLUSH only support SYNC|ASYNC option');
   return submit(call, { op: 'scriptflush' });
-}
-
-function shaOf(source: string): string {
-  return createHash('sha1').update(source, 'latin1').digest('hex');
 }

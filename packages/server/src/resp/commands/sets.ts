@@ -1,6 +1,6 @@
 import { parseInteger } from '@smalti/keyspace';
+import { SYNTAX } from '../arguments/arguments.ts';
 import { NOT_AN_INTEGER, toNatural } from '../arguments/integers.ts';
-import { SYNTAX } from '../arguments/set-options.ts';
 import { ask, askList } from '../execution/reads.ts';
 import { inShape, onlyValue, submit } from '../execution/writes.ts';
 import { failure, integer } from '../protocol/reply.ts';

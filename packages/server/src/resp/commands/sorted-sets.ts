@@ -1,8 +1,8 @@
+import { SYNTAX } from '../arguments/arguments.ts';
 import { toNatural } from '../arguments/integers.ts';
 import { parseSeveral } from '../arguments/multi-key-pop.ts';
 import { type By, parseRange, parseRangeOptions, type RangeCommand } from '../arguments/ranges.ts';
 import { parseScore } from '../arguments/scores.ts';
-import { SYNTAX } from '../arguments/set-options.ts';
 import { NO_FLOAT, parseZadd } from '../arguments/zadd-options.ts';
 import { ask, askList } from '../execution/reads.ts';
 import { inShape, submit } from '../execution/writes.ts';

@@ -4,8 +4,8 @@ import { type Arguments, parsing, reject, toCount, toInteger } from '../argument
 import { parseId, toEnd, toId, toIdOrExtreme, toStart } from '../arguments/stream-ids.ts';
 import { askList } from '../execution/reads.ts';
 import { inShape, submit } from '../execution/writes.ts';
-import { NESTED } from '../protocol/nested.ts';
 import { array, simple } from '../protocol/reply.ts';
+import { NESTED } from '../protocol/shapes.ts';
 import { type Call, type RespCommand, unknownSubcommand, word, wrongArity } from '../state/command.ts';
 import { streams } from './streams.ts';
 

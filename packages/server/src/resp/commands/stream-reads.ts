@@ -4,8 +4,8 @@ import { toId } from '../arguments/stream-ids.ts';
 import { MAX_TIMER_MS, type Taking, take } from '../execution/blocking-pop.ts';
 import { askList, listReply, readMachine } from '../execution/reads.ts';
 import { inShape } from '../execution/writes.ts';
-import { NESTED } from '../protocol/nested.ts';
 import { failure, nullArray, type Reply } from '../protocol/reply.ts';
+import { NESTED } from '../protocol/shapes.ts';
 import type { Call, RespCommand } from '../state/command.ts';
 import { streams } from './streams.ts';
 

@@ -3,7 +3,7 @@ import { type Arguments, parsing, reject, toCount } from '../arguments/arguments
 import { toEnd, toId, toStart } from '../arguments/stream-ids.ts';
 import { ask, askList } from '../execution/reads.ts';
 import { submit } from '../execution/writes.ts';
-import { NESTED } from '../protocol/nested.ts';
+import { NESTED } from '../protocol/shapes.ts';
 import { type Call, type RespCommand, word, wrongArity } from '../state/command.ts';
 
 /** Trimming with `~` removes a multiple of this many entries, as Redis does with its default node size. */

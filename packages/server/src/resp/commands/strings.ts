@@ -1,7 +1,8 @@
 import { type KvInteger, parseInteger } from '@smalti/keyspace';
+import { SYNTAX } from '../arguments/arguments.ts';
 import { expiringBy, NOT_AN_INTEGER, parseLifetime, type Unit } from '../arguments/integers.ts';
 import { decimalIncrement } from '../arguments/scores.ts';
-import { ExpiryOptions, parseSetOptions, SYNTAX } from '../arguments/set-options.ts';
+import { ExpiryOptions, parseSetOptions } from '../arguments/set-options.ts';
 import { ask, askList } from '../execution/reads.ts';
 import { refuseVersion } from '../execution/refusals.ts';
 import { submit } from '../execution/writes.ts';

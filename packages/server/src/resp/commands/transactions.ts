@@ -25,7 +25,7 @@ const common = { keys: [0, 0, 0], group: 'transactions', inTransaction: 'now' } 
 const flags = ['noscript', 'loading', 'stale', 'fast'];
 
 /** The transaction commands. A transaction is one command of the state machine. */
-export const transactionCommands: readonly RespCommand[] = [
+export const transactionCommands = (table: () => ReadonlyMap<string, RespCommand>): RespCommand[] => [
   {
     ...common,
     name: 'multi',
@@ -47,7 +47,7 @@ export const transactionCommands: readonly RespCommand[] = [
     arity: 1,
     flags: ['noscript', 'loading', 'stale'],
     summary: 'Runs all queued commands atomically.',
-    run: execute,
+    run: (call) => execute(call, table()),
   },
   {
     ...common,
@@ -91,7 +91,7 @@ export function queue(call: Call, command: RespCommand): string {
   const { transaction, server } = call.connection;
   const refusal = refuseQueueing(call, command);
   if (refusal !== null) return spoil(call, command.name, refusal);
-  if (!transaction.add(command, call.words))
+  if (!transaction.add(command.name, call.words))
     return failure(
       `ERR the transaction exceeds ${server.maxTransactionBytes} bytes, a limit that follows from maxCommandBytes: split it`,
     );
@@ -123,7 +123,7 @@ function watch(call: Call): string | null {
   });
 }
 
-function execute(call: Call): string | null {
+function execute(call: Call, table: ReadonlyMap<string, RespCommand>): string | null {
   const { connection } = call;
   const { transaction } = connection;
   const { open, spoiled, bytes, commands } = transaction;
@@ -138,7 +138,7 @@ function execute(call: Call): string | null {
     gateway.count({ refused: 'work' });
     return failure(`EXECABORT Transaction discarded because of: ${TOO_MUCH_WORK.message}`);
   }
-  const { steps, holdsBack, finish } = prepareQueued(call, commands);
+  const { steps, holdsBack, finish } = prepareQueued(call, commands, table);
   if (steps.length === 0 && watched === null) {
     if (holdsBack) call.weigh(ALL_BYTES);
     return finish([]);

@@ -1,12 +1,11 @@
 import { invariant } from '@smalti/core';
 import { type KvCommand, type KvResult, type KvStep, needsMemory, OUT_OF_MEMORY } from '@smalti/keyspace';
-import { readOnLeader, SCRIPTS_SINCE } from '../commands/scripts.ts';
 import { failure, isFailure, sharingArray } from '../protocol/reply.ts';
 import type { Call, Render, RespCommand } from '../state/command.ts';
 import type { ConnectionState } from '../state/connection-state.ts';
 import type { QueuedCommand } from '../state/transaction.ts';
-import { endsWhenRefused } from './ends-when-refused.ts';
-import { refuseVersion } from './refusals.ts';
+import { endsWhenRefused, refuseVersion } from './refusals.ts';
+import { readOnLeader, SCRIPTS_SINCE } from './script-calls.ts';
 import { isUnsupportedSubcommand } from './unsupported.ts';
 import { rendererOf } from './writes.ts';
 
@@ -54,17 +53,23 @@ export function refuseQueueing(call: Call, command: RespCommand): string | null 
 }
 
 /** Converts the queued commands. Nothing takes effect yet, because a watched key or a limit may still abort the transaction. */
-export function prepareQueued(call: Call, commands: readonly QueuedCommand[]): Prepared {
+export function prepareQueued(
+  call: Call,
+  queued: readonly QueuedCommand[],
+  table: ReadonlyMap<string, RespCommand>,
+): Prepared {
   const { connection } = call;
   const steps: KvStep[] = [];
   const { db, protocol, name } = connection;
-  const answers = commands.map((each) => prepare(connection, each, steps));
+  let holdsBack = false;
+  const answers = queued.map(({ name, words }) => {
+    const command = table.get(name);
+    invariant(command !== undefined, 'a queued command must be in the table');
+    holdsBack ||= runsAfter(command, words);
+    return prepare(connection, command, words, steps);
+  });
   Object.assign(connection, { db, protocol, name });
-  return {
-    steps,
-    holdsBack: commands.some((each) => runsAfter(each)),
-    finish: (results) => answerFrom(call, answers, results, []),
-  };
+  return { steps, holdsBack, finish: (results) => answerFrom(call, answers, results, []) };
 }
 
 /** Adds the replies that `replies` still lacks, in order. Returns null if one has to be waited for. */
@@ -89,22 +94,26 @@ function answerFrom(
   return sharingArray(replies);
 }
 
-function runsAfter({ command, words }: QueuedCommand): boolean {
-  const { inTransaction, isStep } = command;
+function runsAfter({ inTransaction, isStep }: RespCommand, words: readonly string[]): boolean {
   return (inTransaction === 'after' || inTransaction === 'twice') && isStep?.(words) !== true;
 }
 
 /** Adds a queued command to `steps` if it needs the state machine. */
-function prepare(connection: ConnectionState, queued: QueuedCommand, steps: KvStep[]): Answer {
-  const { command, words } = queued;
-  if (runsAfter(queued) && command.inTransaction === 'after') return runLater(connection, queued);
+function prepare(
+  connection: ConnectionState,
+  command: RespCommand,
+  words: readonly string[],
+  steps: KvStep[],
+): Answer {
+  if (runsAfter(command, words) && command.inTransaction === 'after')
+    return runLater(connection, command, words);
   const call = new StepCall(connection, words, steps);
   const reply = command.inTransaction === 'script' ? readOnLeader(call) : command.run(call);
   if (command.inTransaction === 'twice') return { answer: () => command.run(call) };
   return reply === null ? call : { answer: () => reply };
 }
 
-function runLater(connection: ConnectionState, { command, words }: QueuedCommand): Answer {
+function runLater(connection: ConnectionState, command: RespCommand, words: readonly string[]): Answer {
   return {
     answer: (results, later) =>
       command.run({

@@ -6,6 +6,7 @@ import type { Answered } from '../batching/batch.ts';
 import { CommandRun } from '../batching/connection-batcher.ts';
 import type { WriteBatcher } from '../batching/write-batcher.ts';
 import type { Protocol } from '../protocol/reply.ts';
+import type { ClientLink } from './client-link.ts';
 import type { CommandStats } from './command-stats.ts';
 import type { HttpWarning } from './http-warning.ts';
 import type { ScriptWindow } from './script-window.ts';
@@ -14,7 +15,6 @@ import type { SlowLog } from './slow-log.ts';
 import { Subscriptions } from './subscriptions.ts';
 import { Transaction } from './transaction.ts';
 import type { WaitQueues } from './wait-queues.ts';
-import { WeakReads } from './weak-reads.ts';
 
 /** `Transaction` limits the size of a transaction, by the active machine version. */
 const LARGE: CommandOptions = { large: true };
@@ -176,38 +176,46 @@ export class ConnectionState {
   }
 }
 
+/**
+ * Orders a connection's weak reads and published messages after its own earlier writes, which gives read-your-writes on the local state. A read runs
+ * synchronously when the last of those writes settles, so it sees none of the connection's later writes.
+ */
+class WeakReads {
+  #writes = 0;
+  /** Writes that have not settled, in their order. */
+  readonly #open = new Set<number>();
+  readonly #waiting: { readonly after: number; readonly run: () => void }[] = [];
+
+  get hasOpenWrites(): boolean {
+    return this.#open.size > 0;
+  }
+
+  /** Registers a write, and returns the function to call when it has settled. */
+  write(): () => void {
+    const number = ++this.#writes;
+    this.#open.add(number);
+    return () => {
+      this.#open.delete(number);
+      this.#settled();
+    };
+  }
+
+  /** Runs a read once all earlier writes have settled, or immediately if they already have. */
+  read(run: () => void): void {
+    if (this.#open.size === 0) run();
+    else this.#waiting.push({ after: this.#writes, run });
+  }
+
+  #settled(): void {
+    const [oldest = Number.POSITIVE_INFINITY] = this.#open;
+    while ((this.#waiting[0]?.after ?? oldest) < oldest) this.#waiting.shift()?.run();
+  }
+}
+
 /** Returns `host:port`, with an IPv6 address in brackets. An IPv4 client of a dual-stack port gets its IPv4 address. */
 export function joinAddress(given = '', port = 0): string {
   const host = given.replace(/^::ffff:(?=\d+\.)/, '');
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
-}
-
-/** The part of a connection that commands can inspect and control, including commands sent by other clients. */
-export interface ClientLink {
-  /** The address and port that the client has connected to. */
-  readonly localAddress: string;
-  /** True while the client waits in a blocking command. */
-  readonly blocked: boolean;
-  /** The size of the unparsed requests, in bytes. The next two fields are the data that waits in the socket, and all memory held. */
-  readonly inputBytes: number;
-  readonly outputBytes: number;
-  readonly held: number;
-  readonly bytesRead: number;
-  /** When the last data arrived, on the monotonic clock. */
-  readonly receivedAt: number;
-  /** Starts no further request until the returned function is called. */
-  pause(): () => void;
-  /** Ends the blocking command as if it had timed out. If `error` is not null, it replaces the reply for a timeout. */
-  unblock(error: string | null): void;
-  /** Calls `undo` if the client, which has ended its input, turns out to have closed altogether before it could read the next reply. */
-  unlessReading(undo: () => void): void;
-  /**
-   * Sends a message that answers no request, after the pending replies but ahead of the reply to a blocked command. A client that falls
-   * too far behind is disconnected.
-   */
-  push(message: string): void;
-  /** Closes the connection at once, or after its pending replies. */
-  kill(afterReplies: boolean): void;
 }
 
 /** The totals of all connections. */

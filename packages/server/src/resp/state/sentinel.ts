@@ -6,10 +6,16 @@ import {
   settingOf,
   splitAddress,
 } from '@smalti/node/internal';
-import type { ClientLink, ConnectionState } from './connection-state.ts';
+import type { ClientLink } from './client-link.ts';
+import type { Subscriptions } from './subscriptions.ts';
 
 type Link = Pick<ClientLink, 'localAddress'>;
-type Client = Pick<ConnectionState, 'link' | 'subscriptions' | 'hasEnded'>;
+
+interface Client {
+  readonly link: Link;
+  readonly subscriptions: Subscriptions | null;
+  readonly hasEnded: boolean;
+}
 
 /** Events are published for this many of the names that clients have asked for last, besides the configured ones. */
 const MAX_ASKED_NAMES = 32;

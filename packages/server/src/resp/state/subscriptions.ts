@@ -1,26 +1,32 @@
 import type { SmaltiError } from '@smalti/core';
 import type { Subscriber, SubscriptionKind, TopicBroker, TopicDelivery } from '@smalti/node/internal';
-import { bulk, push } from '../protocol/reply.ts';
+import { bulk, type Protocol, push } from '../protocol/reply.ts';
 import { WORD_OVERHEAD } from '../protocol/resp-parser.ts';
-import type { ConnectionState } from './connection-state.ts';
+import type { ClientLink } from './client-link.ts';
 
 const MESSAGE = bulk('message');
 const PATTERN_MESSAGE = bulk('pmessage');
 const SHARD_MESSAGE = bulk('smessage');
+
+/** The connection that receives the messages. */
+interface Receiver {
+  readonly protocol: Protocol;
+  readonly link: ClientLink;
+}
 
 /** The channels and patterns of one connection. */
 export class Subscriptions implements Subscriber {
   /** The approximate memory held, in bytes. */
   held = 0;
   readonly #broker: TopicBroker;
-  readonly #connection: Pick<ConnectionState, 'protocol' | 'link'>;
+  readonly #connection: Receiver;
   readonly #names: Record<SubscriptionKind, Set<string>> = {
     channel: new Set(),
     shard: new Set(),
     pattern: new Set(),
   };
 
-  constructor(broker: TopicBroker, connection: Pick<ConnectionState, 'protocol' | 'link'>) {
+  constructor(broker: TopicBroker, connection: Receiver) {
     this.#broker = broker;
     this.#connection = connection;
   }

@@ -1,7 +1,5 @@
 import { conditionBytes, type KeyWatch, type KvMachine } from '@smalti/keyspace';
 import { WORD_OVERHEAD } from '../protocol/resp-parser.ts';
-import type { RespCommand } from './command.ts';
-import type { ServerFacts } from './connection-state.ts';
 
 /** The overhead added for each argument, so that a request's computed size is an upper bound on its size in the log. */
 const WORD_BYTES = 8;
@@ -15,13 +13,19 @@ const COMMAND_WORDS = 2;
 
 /** A command that waits for `EXEC`. */
 export interface QueuedCommand {
-  readonly command: RespCommand;
+  /** The command's name in lower case. */
+  readonly name: string;
   readonly words: readonly string[];
+}
+
+interface TransactionLimits {
+  readonly maxCommandBytes: number;
+  readonly maxTransactionBytes: number;
 }
 
 /** A connection's next transaction: its watched keys, and the commands since `MULTI`. */
 export class Transaction {
-  readonly #server: Pick<ServerFacts, 'maxCommandBytes' | 'maxTransactionBytes'>;
+  readonly #limits: TransactionLimits;
   #watch: KeyWatch | null = null;
   #released = false;
   #queue: QueuedCommand[] = [];
@@ -30,8 +34,8 @@ export class Transaction {
   #open = false;
   #spoiled = false;
 
-  constructor(server: Pick<ServerFacts, 'maxCommandBytes' | 'maxTransactionBytes'>) {
-    this.#server = server;
+  constructor(limits: TransactionLimits) {
+    this.#limits = limits;
   }
 
   /** True between `MULTI` and `EXEC`. */
@@ -76,7 +80,7 @@ export class Transaction {
       if (condition === null) continue;
       this.#bytes += guarded ? GUARD_BYTES + key.length : conditionBytes(condition);
       this.#words += WATCHED_KEY_WORDS;
-      if (this.#bytes > this.#server.maxCommandBytes) return false;
+      if (this.#bytes > this.#limits.maxCommandBytes) return false;
     }
     return true;
   }
@@ -98,14 +102,14 @@ export class Transaction {
    * Queues a command. If that makes the transaction too large, marks the transaction as failed, so that `EXEC` aborts, and returns
    * false.
    */
-  add(command: RespCommand, words: readonly string[]): boolean {
+  add(name: string, words: readonly string[]): boolean {
     // A transaction that is already marked as failed never runs, and queueing its commands would use unbounded memory.
     if (this.#spoiled) return true;
     for (const word of words) this.#bytes += WORD_BYTES + word.length;
     this.#words += words.length + COMMAND_WORDS;
-    if (this.#bytes > this.#server.maxTransactionBytes) this.spoil();
+    if (this.#bytes > this.#limits.maxTransactionBytes) this.spoil();
     // The parser's array has spare capacity, which would more than double the memory of a short command.
-    else this.#queue.push({ command, words: words.slice() });
+    else this.#queue.push({ name, words: words.slice() });
     return !this.#spoiled;
   }
 

@@ -3,14 +3,11 @@ import { type AnyGroup, byName, membersAsLed, type NodeService } from '@smalti/n
 import type { ChangeOptions, GroupStatus, MemberChange } from '@smalti/raft';
 import { type Context, Hono } from 'hono';
 import { askerOf, checkToken } from '../../requests/admin-token.ts';
-import { HttpError } from '../../requests/http-error.ts';
-import { noHead } from '../../requests/no-head.ts';
-import { flagOf, timeoutOf } from '../../requests/parameters.ts';
+import { HttpError, noHead } from '../../requests/http-error.ts';
+import { flagOf, timeoutOf, wholeNumber } from '../../requests/parameters.ts';
 import { type HttpEnv, rawPath } from '../../requests/raw-path.ts';
-import { wholeNumber } from '../../requests/whole-number.ts';
 import { backup, takeCheckpoint } from './backup-routes.ts';
-import { readNewMember } from './request-bodies.ts';
-import { readSkip } from './skip-request.ts';
+import { readNewMember, readSkip } from './request-bodies.ts';
 
 const PREFIX = '/admin/';
 /** The maximum number of nodes in one membership change. */

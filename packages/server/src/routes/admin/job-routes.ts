@@ -13,19 +13,11 @@ import type { JobsChanged } from '@smalti/node/view';
 import { type Context, Hono } from 'hono';
 import { queueView } from '../../listings/listings.ts';
 import { askerOf, checkToken } from '../../requests/admin-token.ts';
-import { handleOf } from '../../requests/group-handles.ts';
-import { HttpError, toHttpError } from '../../requests/http-error.ts';
-import {
-  badRequest,
-  idsOf,
-  nameOf,
-  notFoundText,
-  pauseMsOf,
-  stateOf,
-} from '../../requests/job-parameters.ts';
+import { handleOf, openGroup } from '../../requests/group-handles.ts';
+import { badRequest, HttpError, toHttpError } from '../../requests/http-error.ts';
+import { idsOf, nameOf, notFoundText, pauseMsOf, stateOf } from '../../requests/job-parameters.ts';
 import { timeoutOf } from '../../requests/parameters.ts';
 import { type HttpEnv, rawPath } from '../../requests/raw-path.ts';
-import { openGroup } from '../kv-routes.ts';
 import { cancelCommand, type JobAction, JobChanges, STATES_OF_ACTION } from './job-changes.ts';
 
 /** The admin routes that change queues, jobs and schedules. Each needs the admin token, and is recorded in the audit log. */

@@ -1,16 +1,19 @@
-import { type Member, toIncarnation, toPeerId } from '@smalti/core';
+import { isSkipReason, MAX_SKIP_REASON_BYTES, type Member, toIncarnation, toPeerId } from '@smalti/core';
 import { decodeText, unreachable } from '@smalti/node/internal';
 import type { GroupStatus } from '@smalti/raft';
 import type { Context } from 'hono';
-import { HttpError } from '../../requests/http-error.ts';
+import { badRequest, HttpError } from '../../requests/http-error.ts';
+import { wholeNumber } from '../../requests/parameters.ts';
 import type { HttpEnv } from '../../requests/raw-path.ts';
 import { readBody } from '../../requests/read-body.ts';
 
-const MAX_BYTES = 4_096;
+const MAX_MEMBER_BODY_BYTES = 4_096;
+/** The maximum size of the body of a skip. It fits the longest skip reason with every byte escaped. */
+const MAX_SKIP_BODY_BYTES = 6 * MAX_SKIP_REASON_BYTES + 64;
 const FIELDS = ['id', 'incarnation', 'address', 'preference'];
 const PREFERENCES = ['normal', 'reluctant', 'observer'] as const;
 
-type Wanted = Readonly<Record<string, string | undefined>>;
+type MemberFields = Readonly<Record<string, string | undefined>>;
 
 /**
  * Parses the JSON body of a request to add a member. `id` is required. `incarnation`, `address` and `preference` default to what
@@ -19,7 +22,7 @@ type Wanted = Readonly<Record<string, string | undefined>>;
  * @throws HttpError `BAD_REQUEST`.
  */
 export async function readNewMember(context: Context<HttpEnv>, status: GroupStatus): Promise<Member> {
-  const wanted = parse(decodeText(await readBody(context, MAX_BYTES)));
+  const wanted = parseMember(decodeText(await readBody(context, MAX_MEMBER_BODY_BYTES)));
   const { id = '' } = wanted;
   const known = [...status.members, ...status.bonds].filter((each) => {
     return each.id === id && (wanted.incarnation === undefined || each.incarnation === wanted.incarnation);
@@ -31,7 +34,7 @@ export async function readNewMember(context: Context<HttpEnv>, status: GroupStat
       incarnations.length > 1
         ? `${status.id} knows several incarnations of it (${incarnations.join(', ')})`
         : `it is not a member and is not connected to ${status.id}`;
-    throw bad(`cannot identify ${id}: ${why}; give the incarnation from its /status`);
+    throw badRequest(`cannot identify ${id}: ${why}; give the incarnation from its /status`);
   }
   const member = status.members.find((each) => each.id === id && each.incarnation === incarnation);
   const address = wanted.address ?? known.find((each) => each.address !== '')?.address ?? '';
@@ -47,28 +50,55 @@ export async function readNewMember(context: Context<HttpEnv>, status: GroupStat
     if (why !== null) throw new RangeError(`${why}: give an address at which they can reach ${id}`);
     return { id: toPeerId(id), incarnation: toIncarnation(incarnation), address, preference: found };
   } catch (error) {
-    throw bad((error as Error).message);
+    throw badRequest((error as Error).message);
   }
 }
 
-function parse(text: string): Wanted {
+function parseMember(text: string): MemberFields {
   let value: unknown;
   try {
     value = JSON.parse(text);
   } catch {
-    throw bad('the body must be JSON, such as {"id": "n4"}');
+    throw badRequest('the body must be JSON, such as {"id": "n4"}');
   }
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-    throw bad('the body must be a JSON object, such as {"id": "n4"}');
+    throw badRequest('the body must be a JSON object, such as {"id": "n4"}');
   }
   for (const [name, each] of Object.entries(value)) {
     if (!FIELDS.includes(name))
-      throw bad(`unknown field ${JSON.stringify(name.slice(0, 40))}; expected one of ${FIELDS.join(', ')}`);
-    if (typeof each !== 'string') throw bad(`${name} must be a string`);
+      throw badRequest(
+        `unknown field ${JSON.stringify(name.slice(0, 40))}; expected one of ${FIELDS.join(', ')}`,
+      );
+    if (typeof each !== 'string') throw badRequest(`${name} must be a string`);
   }
-  return value as Wanted;
+  return value as MemberFields;
 }
 
-function bad(message: string): HttpError {
-  return new HttpError(400, 'BAD_REQUEST', message, 'not-applied');
+/** The entry to skip, and the reason. */
+interface SkipRequest {
+  readonly index: number;
+  readonly reason: string;
+}
+
+/** Reads the index from the path and the reason from the JSON body. @throws HttpError `BAD_REQUEST`. */
+export async function readSkip(context: Context<HttpEnv>): Promise<SkipRequest> {
+  const index = wholeNumber('index', context.req.param('index') ?? '', Number.MAX_SAFE_INTEGER, 'an index');
+  return { index, reason: reasonOf(decodeText(await readBody(context, MAX_SKIP_BODY_BYTES))) };
+}
+
+function reasonOf(text: string): string {
+  let value: unknown;
+  try {
+    value = JSON.parse(text);
+  } catch {
+    value = null;
+  }
+  const reason = typeof value === 'object' && value !== null && 'reason' in value ? value.reason : null;
+  if (typeof reason === 'string' && isSkipReason(reason)) return reason;
+  throw new HttpError(
+    400,
+    'BAD_REQUEST',
+    `the body must be JSON with a reason of 1 to ${MAX_SKIP_REASON_BYTES} bytes, such as {"reason": "ticket 17"}`,
+    'not-applied',
+  );
 }

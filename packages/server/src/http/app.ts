@@ -1,0 +1,92 @@
+import type { ErrorCode, Logger } from '@smalti/core';
+import { Access, CALL_ERROR_CODES, type NodeService, usesKeyspace } from '@smalti/node/internal';
+import { type Context, Hono } from 'hono';
+import { pageRoutes } from '../dashboard/dashboard-routes.ts';
+import { refusePages } from '../requests/cross-origin.ts';
+import { gone, HttpError, STATUS, sendError, toHttpError } from '../requests/http-error.ts';
+import { HTTP_ERROR_CATALOGUE } from '../requests/http-error-catalogue.ts';
+import { type HttpEnv, rawPath } from '../requests/raw-path.ts';
+import { adminRoutes } from '../routes/admin/cluster-routes.ts';
+import { changeRoutes } from '../routes/admin/job-routes.ts';
+import { kvRoutes, sessionRoutes } from '../routes/kv-routes.ts';
+import { listingRoutes } from '../routes/listing-routes.ts';
+import { auditRoute, eventRoutes, metricsRoute } from '../routes/monitoring-routes.ts';
+import { noSuchPath } from '../routes/route-catalogue.ts';
+import { statusRoutes } from '../routes/status-routes.ts';
+import { processClock } from '../shares/process-clock.ts';
+import { Shares } from '../shares/shares.ts';
+import { checkAccess } from './check-access.ts';
+import { withinShare } from './enforce-share.ts';
+
+/** The codes that an error response can have. The error counter starts at 0 for each of them. */
+const RESPONSE_ERROR_CODES: ReadonlySet<string> = new Set([
+  ...Object.keys(HTTP_ERROR_CATALOGUE),
+  ...STATUS.keys(),
+  ...CALL_ERROR_CODES,
+  ...(['CHECKPOINT_FAILED', 'NOT_BLANK', 'ALREADY_BORN'] satisfies ErrorCode[]),
+]);
+
+const KEYSPACE_PATHS = [
+  '/kv/*',
+  '/sessions',
+  '/page/keys',
+  '/page/key',
+  '/queues',
+  '/queues/attention',
+  '/jobs',
+  '/schedules',
+  '/stored-schedules',
+  '/locks',
+  '/admin/queues/*',
+  '/admin/jobs/*',
+  '/admin/schedules/*',
+  '/admin/stored-schedules/*',
+];
+
+function noKeyspace({ machine }: NodeService): HttpError {
+  const text = `this route needs the built-in keyspace, but this node runs the state machine ${machine.descriptor.name}`;
+  return new HttpError(404, 'NOT_FOUND', text, 'not-applied', null, 'no-keyspace');
+}
+
+/** Returns the application with all routes. */
+export function routesOf(
+  service: NodeService,
+  logger: Logger,
+  { maxValueBytes, adminToken }: { readonly maxValueBytes: number; readonly adminToken: string | null },
+  access = new Access(),
+  shares = new Shares(processClock),
+): Hono<HttpEnv> {
+  const app = new Hono<HttpEnv>({ getPath: rawPath });
+  app.use(refusePages(adminToken));
+  app.use(checkAccess(access, adminToken));
+  if (usesKeyspace(service)) {
+    app.use(withinShare(service, shares, maxValueBytes));
+    app.route('/', kvRoutes(service, maxValueBytes));
+    app.route('/', sessionRoutes(service));
+    app.route('/', listingRoutes(service, access, adminToken));
+    app.route('/', changeRoutes(service, adminToken));
+  } else {
+    for (const path of KEYSPACE_PATHS) app.all(path, () => Promise.reject(noKeyspace(service)));
+  }
+  app.route('/', statusRoutes(service));
+  app.route('/', metricsRoute(service));
+  app.route('/', adminRoutes(service, adminToken, logger));
+  app.route('/', auditRoute(service, adminToken));
+  app.route('/', eventRoutes(service));
+  app.route('/', pageRoutes(service, access, adminToken));
+  for (const code of RESPONSE_ERROR_CODES) service.metrics?.meter.count('http.errors', 0, { code });
+  const refuse = (context: Context<HttpEnv>, error: HttpError): Response => {
+    service.metrics?.meter.count('http.errors', 1, { code: error.code });
+    return sendError(context, error);
+  };
+  app.notFound((context) => refuse(context, noSuchPath()));
+  app.onError((error, context) => {
+    // The client disconnected during the request. That is not a server error, and the response is never received.
+    if (context.req.raw.signal.aborted && 'code' in error && error.code === 'ECONNRESET')
+      return sendError(context, gone());
+    const answer = toHttpError(error);
+    if (answer.code === 'INTERNAL') logger.error('a request failed', { path: context.req.path, error });
+    return refuse(context, answer);
+  });
+  return app;
+}

@@ -1,1 +1,0 @@
-export { DEFAULT_HTTP_LIMITS, type HttpLimits, HttpServer } from './http-server.ts';

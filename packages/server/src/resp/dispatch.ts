@@ -1,0 +1,69 @@
+import { feedMonitors } from './commands/monitor.ts';
+import { refuseWhileSubscribed } from './commands/pubsub.ts';
+import { notePurpose } from './commands/sentinel.ts';
+import { TABLE } from './commands/table.ts';
+import { queue, spoil } from './commands/transactions.ts';
+import { NO_AUTH, refusalOf } from './execution/refusals.ts';
+import { unsupportedCommand } from './execution/unsupported.ts';
+import { failure } from './protocol/reply.ts';
+import { type Call, type ClientCall, word } from './state/command.ts';
+
+/**
+ * An HTTP request, including its body, would be parsed as inline commands, so a web page could send commands to any node that the
+ * browser can reach. Every request that a page can make starts with `POST` or has a `Host:` header before any line that the page
+ * controls.
+ */
+const HTTP: ReadonlySet<string> = new Set(['post', 'host:']);
+
+/** Starts a request. Returns its reply or error if that is known immediately, and otherwise null. */
+export function runCommand(call: ClientCall): string | null {
+  const name = word(call, 0).toLowerCase();
+  const command = TABLE.get(name);
+  if (command === undefined) {
+    const http = refuseHttp(call, name);
+    if (http !== null) return http;
+    // Redis returns NOAUTH here for the commands that it knows, and it knows many commands that are unknown to Smalti.
+    if (!call.connection.authenticated) return NO_AUTH;
+    return refused(call, name, failure(unsupportedCommand(word(call, 0)) ?? unknownCommand(call.words)));
+  }
+  const { connection } = call;
+  call.command = command;
+  connection.lastCommand = command.name;
+  const refusal = refusalOf(call, command) ?? refuseWhileSubscribed(call, name);
+  if (refusal !== null) return refused(call, name, refusal);
+  call.accepted = true;
+  notePurpose(connection, name);
+  if (connection.server.monitors.size > 0) feedMonitors(call, command);
+  const queued = connection.transaction.open && command.inTransaction !== 'now';
+  return queued ? queue(call, command) : command.run(call);
+}
+
+/** Refuses a request with `reply` without running it. An open transaction is aborted. */
+export function refuseCommand(call: Call, reply: string): string {
+  return refused(call, word(call, 0).toLowerCase(), reply);
+}
+
+function refused(call: Call, name: string, reply: string): string {
+  return call.connection.transaction.open ? spoil(call, name, reply) : reply;
+}
+
+/** Returns Redis's message for an unknown command, with up to 128 characters of its arguments. */
+function unknownCommand(words: readonly string[]): string {
+  let args = '';
+  for (let at = 1; at < words.length && args.length < 128; at++) {
+    args += `'${(words[at] ?? '').slice(0, 128 - args.length)}' `;
+  }
+  return `ERR unknown command '${(words[0] ?? '').slice(0, 128)}', with args beginning with: ${args}`;
+}
+
+/** Closes the connection if the request is a line of HTTP, as Redis does. Returns the error reply, or null for other requests. */
+function refuseHttp(call: Call, name: string): string | null {
+  if (!HTTP.has(name)) return null;
+  const { server, client, service } = call.connection;
+  server.httpWarning.report(client);
+  call.hangUp();
+  // Keep this wording: the CLI of every release extracts the HTTP address from this message.
+  return failure(
+    `ERR this port speaks the Redis protocol, and no HTTP: that is spoken at ${service.node.http}`,
+  );
+}

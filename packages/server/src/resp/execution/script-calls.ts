@@ -1,0 +1,72 @@
+import { createHash } from 'node:crypto';
+import { bulk } from '../protocol/reply.ts';
+import type { Call } from '../state/command.ts';
+import { submit } from './writes.ts';
+
+/** The first state machine version that has scripts. */
+export const SCRIPTS_SINCE = 4;
+const CALL_SOURCE = 'return redis.pcall(unpack(ARGV))';
+const CALL_SHA = shaOf(CALL_SOURCE);
+
+/** Sends a read as a script that calls it. The leader computes the reply, so the replicas need neither the time nor the same result. */
+export function readOnLeader(call: Call): string | null {
+  return sendScript(call, {
+    op: 'eval',
+    mode: 'read',
+    sha: CALL_SHA,
+    source: CALL_SOURCE,
+    keys: [],
+    args: call.words,
+  });
+}
+
+/** Sends a script to the group, and converts its reply to the connection's protocol. */
+export function sendScript(
+  call: Call,
+  request: Extract<Parameters<typeof submit>[1], { op: 'eval' }>,
+): string | null {
+  const { protocol } = call.connection;
+  return submit(call, request, (result, plain) => {
+    if (result.kind !== 'values') return plain(result);
+    call.connection.server.broker.publishForScript(result.values);
+    const reply = result.values[0] ?? '';
+    return protocol === 3 ? reply : toResp2(reply);
+  });
+}
+
+export function shaOf(source: string): string {
+  return createHash('sha1').update(source, 'latin1').digest('hex');
+}
+
+/**
+ * Visits the values of a well-formed reply in order. An aggregate is visited before its items, with its count as the text. The text of a
+ * null is null.
+ */
+function respTokens(reply: string, visit: (type: string, text: string | null) => void): void {
+  for (let at = 0; at < reply.length; ) {
+    const type = reply.charAt(at);
+    const end = reply.indexOf('\r\n', at);
+    const line = reply.slice(at + 1, end);
+    at = end + 2;
+    if (type === '_' || (line === '-1' && (type === '$' || type === '*'))) visit(type, null);
+    else if (type !== '$' && type !== '=') visit(type, line);
+    else {
+      visit(type, reply.slice(at, at + Number(line)));
+      at += Number(line) + 2;
+    }
+  }
+}
+
+/** Converts a RESP3 reply to RESP2, as Redis does for the result of a script. */
+function toResp2(reply: string): string {
+  let converted = '';
+  respTokens(reply, (type, text) => {
+    if (text === null) converted += '$-1\r\n';
+    else if (type === '$' || type === ',' || type === '(') converted += bulk(text);
+    else if (type === '=') converted += bulk(text.slice(4));
+    else if (type === '#') converted += text === 't' ? ':1\r\n' : ':0\r\n';
+    else if (type === '%') converted += `*${2 * Number(text)}\r\n`;
+    else converted += `${type === '~' ? '*' : type}${text}\r\n`;
+  });
+  return converted;
+}
