@@ -6,8 +6,7 @@ import { refusePages } from '../requests/cross-origin.ts';
 import { gone, HttpError, STATUS, sendError, toHttpError } from '../requests/http-error.ts';
 import { HTTP_ERROR_CATALOGUE } from '../requests/http-error-catalogue.ts';
 import { type HttpEnv, rawPath } from '../requests/raw-path.ts';
-import { adminRoutes } from '../routes/admin/cluster-routes.ts';
-import { changeRoutes } from '../routes/admin/job-routes.ts';
+import { ADMIN_KEYSPACE_PATHS, adminRoutes } from '../routes/admin/route-table.ts';
 import { kvRoutes, sessionRoutes } from '../routes/kv-routes.ts';
 import { listingRoutes } from '../routes/listing-routes.ts';
 import { auditRoute, eventRoutes, metricsRoute } from '../routes/monitoring-routes.ts';
@@ -37,10 +36,7 @@ const KEYSPACE_PATHS = [
   '/schedules',
   '/stored-schedules',
   '/locks',
-  '/admin/queues/*',
-  '/admin/jobs/*',
-  '/admin/schedules/*',
-  '/admin/stored-schedules/*',
+  ...ADMIN_KEYSPACE_PATHS,
 ];
 
 function noKeyspace({ machine }: NodeService): HttpError {
@@ -64,7 +60,6 @@ export function routesOf(
     app.route('/', kvRoutes(service, maxValueBytes));
     app.route('/', sessionRoutes(service));
     app.route('/', listingRoutes(service, access, adminToken));
-    app.route('/', changeRoutes(service, adminToken));
   } else {
     for (const path of KEYSPACE_PATHS) app.all(path, () => Promise.reject(noKeyspace(service)));
   }

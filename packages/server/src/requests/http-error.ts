@@ -1,6 +1,6 @@
 import { type ErrorCode, type Outcome, SmaltiError } from '@smalti/core';
 import { Overloaded } from '@smalti/raft';
-import type { Context, Next } from 'hono';
+import type { Context } from 'hono';
 import type { ContentfulStatusCode } from 'hono/utils/http-status';
 
 /** The stable error codes that the HTTP API adds to the group's. `HTTP_ERROR_CATALOGUE` describes them. */
@@ -120,8 +120,8 @@ export function sendError(context: Context, error: HttpError): Response {
  *
  * @throws HttpError 405.
  */
-export async function noHead(context: Context, next: Next): Promise<void> {
-  if (context.req.method !== 'HEAD') return next();
+export function refuseHead(context: Context): void {
+  if (context.req.method !== 'HEAD') return;
   context.header('allow', 'GET');
   throw new HttpError(405, 'METHOD_NOT_ALLOWED', `${context.req.path} supports only GET`);
 }

@@ -4,7 +4,7 @@ import type { GroupEvent } from '@smalti/raft';
 import { type Context, Hono } from 'hono';
 import { stream } from 'hono/streaming';
 import { checkToken } from '../requests/admin-token.ts';
-import { HttpError, noHead } from '../requests/http-error.ts';
+import { HttpError, refuseHead } from '../requests/http-error.ts';
 import { type HttpEnv, rawPath } from '../requests/raw-path.ts';
 
 /** The content type of Prometheus's text format. */
@@ -54,7 +54,8 @@ export function auditRoute(service: NodeService, token: string | null): Hono<Htt
 export function eventRoutes(service: NodeService): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
 
-  app.get('/events', noHead, (context) => {
+  app.get('/events', (context) => {
+    refuseHead(context);
     const { group } = service;
     if (group === null) throw new HttpError(503, 'NOT_READY', 'this node is starting or shutting down');
     const asStream = (context.req.header('accept') ?? '').includes(SSE);

@@ -1,4 +1,5 @@
 import { HttpError } from '../requests/http-error.ts';
+import { ADMIN_ROUTES } from './admin/route-table.ts';
 
 /** A route of the HTTP API, as the reference describes it. */
 export interface HttpRoute {
@@ -9,7 +10,7 @@ export interface HttpRoute {
   readonly answer: string;
 }
 
-/** All routes except the dashboard's internal ones. A test compares this list with the served routes. */
+/** All routes except the dashboard's internal ones. The admin routes come from their own rows, and a test compares the others with the served routes. */
 export const HTTP_ROUTES: readonly HttpRoute[] = [
   {
     method: 'GET',
@@ -131,154 +132,12 @@ export const HTTP_ROUTES: readonly HttpRoute[] = [
       'this node: `entries`, oldest first, with `time`, `node`, `order`, `detail`, `by` and ' +
       '`outcome`.',
   },
-  {
-    method: 'GET',
-    path: '/admin/members',
-    needs: 'password',
-    answer:
-      'The members known to this node. Reachability (`heard`, `heardMs`) and replication progress ' +
-      '(`match`, `lag`) come from the leader, or from this node if the leader does not respond.',
-  },
-  {
-    method: 'POST',
-    path: '/admin/members',
-    needs: 'token',
-    answer:
-      'Adds a node as a learner: `{"id", "incarnation"?, "address"?, "preference"?}`. Omitted fields default ' +
-      'to what this node knows about it.',
-  },
-  {
-    method: 'DELETE',
-    path: '/admin/members/{ids}',
-    needs: 'token',
-    answer:
-      'Removes one member, or several comma-separated members in one change. `strangers` lists the given names that were not members.',
-  },
-  {
-    method: 'POST',
-    path: '/admin/members/{ids}/promote',
-    needs: 'token',
-    answer: 'Promotes learners to voters.',
-  },
-  {
-    method: 'POST',
-    path: '/admin/members/{ids}/demote',
-    needs: 'token',
-    answer: 'Demotes voters to learners.',
-  },
-  {
-    method: 'POST',
-    path: '/admin/voters/{count}',
-    needs: 'token',
-    answer: 'Sets the odd number of voters that the group aims for.',
-  },
-  {
-    method: 'POST',
-    path: '/admin/init',
-    needs: 'token',
-    answer:
-      'Permits the discovered nodes to create a cluster. `created` is false if this node already belonged to one. `warning` is set if the archive has backups of another cluster, or could not be checked.',
-  },
-  {
-    method: 'POST',
-    path: '/admin/transfer',
-    needs: 'token',
-    answer: 'Transfers leadership to `?to=ID`, or to the most up-to-date voter.',
-  },
-  {
-    method: 'POST',
-    path: '/admin/skip/{index}',
-    needs: 'token',
-    answer: 'Makes all nodes skip the command in that entry. The body is `{"reason"}`.',
-  },
-  {
-    method: 'POST',
-    path: '/admin/checkpoint',
-    needs: 'token',
-    answer: 'Takes a checkpoint now. The response has `checkpoint`, with its `marker` and `bytes`.',
-  },
-  {
-    method: 'POST',
-    path: '/admin/queues/pause',
-    needs: 'token',
-    answer: 'Stops workers from taking the jobs of `?queue=NAME`.',
-  },
-  {
-    method: 'POST',
-    path: '/admin/queues/pause-for',
-    needs: 'token',
-    answer:
-      'Pauses `?queue=NAME` for `&for=DURATION`, such as `15m`. `changed` is 0 if it is already paused for longer.',
-  },
-  {
-    method: 'POST',
-    path: '/admin/queues/resume',
-    needs: 'token',
-    answer: 'Lets workers take the jobs of `?queue=NAME` again.',
-  },
-  {
-    method: 'POST',
-    path: '/admin/queues/drain',
-    needs: 'token',
-    answer:
-      'Deletes the waiting and delayed jobs of `?queue=NAME`. `changed` counts them, and `done` is false if the timeout came first.',
-  },
-  {
-    method: 'POST',
-    path: '/admin/queues/delete',
-    needs: 'token',
-    answer: 'Deletes `?queue=NAME` with all its jobs, results, limits and schedules.',
-  },
-  {
-    method: 'POST',
-    path: '/admin/jobs/retry',
-    needs: 'token',
-    answer:
-      'Makes dead or delayed jobs of `?queue=NAME` ready: those in `&id=ID,ID`, or all in `&state=STATE`. `changed` counts them, and `done` is false if the timeout came first.',
-  },
-  {
-    method: 'POST',
-    path: '/admin/jobs/delete',
-    needs: 'token',
-    answer: 'Deletes dead, delayed or waiting jobs, which are selected and counted in the same way.',
-  },
-  {
-    method: 'POST',
-    path: '/admin/jobs/cancel',
-    needs: 'token',
-    answer: 'Cancels running, delayed or waiting jobs, which are selected and counted in the same way.',
-  },
-  {
-    method: 'POST',
-    path: '/admin/schedules/run',
-    needs: 'token',
-    answer: 'Adds a job for `?schedule=NAME` now, and returns its `id`.',
-  },
-  {
-    method: 'POST',
-    path: '/admin/schedules/delete',
-    needs: 'token',
-    answer: 'Deletes `?schedule=NAME`, but not the jobs that it has enqueued.',
-  },
-  {
-    method: 'POST',
-    path: '/admin/stored-schedules/run',
-    needs: 'token',
-    answer: 'Adds a job for the stored schedule `?queue=NAME&schedule=ID` now, and returns its `id`.',
-  },
-  {
-    method: 'POST',
-    path: '/admin/stored-schedules/delete',
-    needs: 'token',
-    answer: 'Deletes the stored schedule `?queue=NAME&schedule=ID`, but not the jobs that it has enqueued.',
-  },
-  {
-    method: 'GET',
-    path: '/admin/backup',
-    needs: 'token',
-    answer:
-      'A [backup](backup.md#over-http) with everything that was acknowledged before the request. Without a majority it is an older one, with `smalti-stale: true` and `smalti-age-ms`.',
-  },
+  ...ADMIN_ROUTES.map(({ method, path, needs = 'token' as const, answer }) => ({
+    method,
+    path,
+    needs,
+    answer,
+  })),
 ];
 
 /** The API paths, for error messages. */

@@ -11,13 +11,8 @@ it('every path that is served is in the catalogue, and no other', () => {
   const served = routes
     .filter(({ method, path }) => method !== 'ALL' && method !== 'OPTIONS' && !path.startsWith('/page/'))
     .map(({ method, path }) => `${method} ${path}`);
-  const reported = HTTP_ROUTES.map(({ method, path }) => {
-    const pattern = path
-      .replace('/kv/{key}', '/kv/*')
-      .replace('{ids}', ':nodes')
-      .replace('{index}', ':index')
-      .replace('{count}', ':count');
-    return `${method} ${pattern}`;
-  });
+  const reported = HTTP_ROUTES.map(
+    ({ method, path }) => `${method} ${path.replace('{key}', '*').replace(/\{(\w+)\}/g, ':$1')}`,
+  );
   expect([...new Set(served)].sort()).toEqual([...reported].sort());
 });

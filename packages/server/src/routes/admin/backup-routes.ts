@@ -2,9 +2,10 @@ import { partsOf, writeArchive } from '@smalti/backup';
 import { decodeRoot, isSnapshotStateMachine, type Logger, type Manifest, SmaltiError } from '@smalti/core';
 import type { KvCheckpoints, NodeService } from '@smalti/node/internal';
 import type { Context } from 'hono';
-import { HttpError } from '../../requests/http-error.ts';
+import { HttpError, refuseHead } from '../../requests/http-error.ts';
 import { flagOf, timeoutOf } from '../../requests/parameters.ts';
 import type { HttpEnv } from '../../requests/raw-path.ts';
+import type { AdminRoute } from './admin-route.ts';
 
 /** The largest timeout that a request may specify. */
 const MAX_TAKE_MS = 3_600_000;
@@ -18,15 +19,24 @@ const MAX_BACKUPS = 2;
 /** The number of backups in progress on each node, keyed by the node's checkpoints object. */
 const reading = new WeakMap<KvCheckpoints, number>();
 
+export const BACKUP_ROUTE: AdminRoute = {
+  method: 'GET',
+  path: '/admin/backup',
+  answer:
+    'A [backup](backup.md#over-http) with everything that was acknowledged before the request. Without a majority it is an older one, with `smalti-stale: true` and `smalti-age-ms`.',
+  handle: sendBackup,
+};
+
 /**
- * `GET /admin/backup` sends a checkpoint with everything that was acknowledged before the request. If none can be taken, it sends the newest
+ * Sends a checkpoint with everything that was acknowledged before the request. If none can be taken, it sends the newest
  * existing one, with the headers `smalti-stale` and `smalti-age-ms`. `fresh=true` fails instead, and `fresh=false` takes no checkpoint.
  */
-export async function backup(
+async function sendBackup(
   context: Context<HttpEnv>,
   service: NodeService,
   logger: Logger,
 ): Promise<Response> {
+  refuseHead(context);
   const { checkpoints } = service;
   const fresh = context.req.query('fresh') === undefined ? null : flagOf(context, 'fresh');
   const timeoutMs = timeoutOf(context, MAX_TAKE_MS, STALL_MS);
@@ -92,7 +102,7 @@ async function ageOf(manifest: Manifest, { store }: KvCheckpoints, service: Node
   return Math.max(0, Math.round(Math.max(service.group?.time ?? 0, Date.now()) - decodeRoot(root).time));
 }
 
-/** `POST /admin/checkpoint` takes a checkpoint now, and returns this node's newest agreed one. */
+/** Takes a checkpoint now, and returns this node's newest agreed one. */
 export async function takeCheckpoint(
   context: Context<HttpEnv>,
   service: NodeService,

@@ -10,150 +10,216 @@ import {
   storedText,
 } from '@smalti/node/internal';
 import type { JobsChanged } from '@smalti/node/view';
-import { type Context, Hono } from 'hono';
+import type { Context } from 'hono';
 import { queueView } from '../../listings/listings.ts';
-import { askerOf, checkToken } from '../../requests/admin-token.ts';
+import { askerOf } from '../../requests/admin-token.ts';
 import { handleOf, openGroup } from '../../requests/group-handles.ts';
 import { badRequest, HttpError, toHttpError } from '../../requests/http-error.ts';
 import { idsOf, nameOf, notFoundText, pauseMsOf, stateOf } from '../../requests/job-parameters.ts';
 import { timeoutOf } from '../../requests/parameters.ts';
-import { type HttpEnv, rawPath } from '../../requests/raw-path.ts';
+import type { HttpEnv } from '../../requests/raw-path.ts';
+import type { AdminRoute } from './admin-route.ts';
 import { cancelCommand, type JobAction, JobChanges, STATES_OF_ACTION } from './job-changes.ts';
 
-/** The admin routes that change queues, jobs and schedules. Each needs the admin token, and is recorded in the audit log. */
-export function changeRoutes(service: KvService, token: string | null): Hono<HttpEnv> {
-  const app = new Hono<HttpEnv>({ getPath: rawPath });
+/** A POST route that changes queues, jobs or schedules. */
+interface JobRoute extends Pick<AdminRoute, 'path' | 'answer'> {
+  /** Validates the request. A request for which this throws is not recorded in the audit log. */
+  prepare(context: Context<HttpEnv>, service: KvService): Change;
+}
 
-  const post = (path: string, prepare: (context: Context<HttpEnv>) => Change): void => {
-    app.post(path, async (context) => {
-      checkToken(context, token);
-      const { detail, run } = prepare(context);
-      const timeoutMs = timeoutOf(context);
-      const record = (outcome: string): void =>
-        service.recordOrder?.({ order: 'jobs', detail: detail(), by: askerOf(context), outcome });
-      try {
-        // Do a linearizable read first, because the change selects its jobs from the local state.
-        await handleOf(context, await openGroup(service)).query({ op: 'dbsize' }, 'strong', { timeoutMs });
-        const answer = await run();
-        record(answer.done ? 'done' : 'TIMEOUT the request ended before it had reached all jobs');
-        return context.json(answer);
-      } catch (error) {
-        const { code, message } = toHttpError(error);
-        record(`${code} ${message}`);
-        throw error;
-      }
-    });
-  };
+/** A validated request. */
+interface Change {
+  /** Describes the change for the audit log, after it has run or failed. */
+  detail(): string;
+  run(): Promise<JobsChanged>;
+}
 
-  const changeQueue = async (
-    context: Context<HttpEnv>,
-    command: KvCommand & { readonly name: string },
-  ): Promise<JobsChanged> => {
-    checkQueueExists(service, command.name);
-    const result = await execute(context, service, command);
-    return { changed: countIn(result.kind === 'results' ? result.results[0] : result), done: true };
-  };
-
-  const changesOf = (context: Context<HttpEnv>, name: string, action: JobAction): JobChanges =>
-    new JobChanges(service.machine, (command) => execute(context, service, command), name, action);
-
-  for (const action of ['pause', 'resume'] as const) {
-    post(`/admin/queues/${action}`, (context) => {
-      const name = nameOf(context, 'queue');
-      const unchanged = { events: null, keyConcurrency: null, rate: null };
-      return {
-        detail: () => `${action} queue ${percentEncoded(name)}`,
-        run: () => changeQueue(context, { op: 'configure', name, paused: action === 'pause', ...unchanged }),
-      };
-    });
-  }
-
+const ROWS: readonly JobRoute[] = [
+  {
+    path: '/admin/queues/pause',
+    answer: 'Stops workers from taking the jobs of `?queue=NAME`.',
+    prepare: (context, service) => setPaused(context, service, 'pause'),
+  },
   // A node of release 0.3.0 would ignore a parameter of `pause`, and pause the queue until it is resumed. So this is a route of its own.
-  post('/admin/queues/pause-for', (context) => {
-    const [name, pauseMs] = [nameOf(context, 'queue'), pauseMsOf(context)];
-    const unchanged = { queueConcurrency: null, keyRate: null, keepDead: null };
-    return {
-      detail: () => `pause queue ${percentEncoded(name)} for ${pauseMs / 1_000} s`,
-      run: () => changeQueue(context, { op: 'setlimits', name, pauseMs, ...unchanged }),
-    };
-  });
-
-  post('/admin/queues/delete', (context) => {
-    const name = nameOf(context, 'queue');
-    return {
-      detail: () => `delete queue ${percentEncoded(name)}`,
-      run: () => changeQueue(context, { op: 'deletequeue', name }),
-    };
-  });
-
-  post('/admin/queues/drain', (context) => {
-    const name = nameOf(context, 'queue');
-    const [changes, shouldStop] = [changesOf(context, name, 'delete'), stopCondition(context)];
-    return {
-      detail: () => `drain queue ${percentEncoded(name)} (${jobCount(changes.changed)})`,
-      run() {
-        checkQueueExists(service, name);
-        return changes.drain(shouldStop);
-      },
-    };
-  });
-
-  for (const action of ['retry', 'delete', 'cancel'] as const) {
-    post(`/admin/jobs/${action}`, (context) => {
-      const [name, ids, state] = [
-        nameOf(context, 'queue'),
-        idsOf(context),
-        stateOf(context, STATES_OF_ACTION[action]),
-      ];
-      if ((ids === null) === (state === null))
-        throw badRequest('select the jobs with either id=ID,ID or state=STATE');
-      const [changes, shouldStop] = [changesOf(context, name, action), stopCondition(context)];
-      const selection = state ?? ids?.map(shownId).join(', ');
+  {
+    path: '/admin/queues/pause-for',
+    answer:
+      'Pauses `?queue=NAME` for `&for=DURATION`, such as `15m`. `changed` is 0 if it is already paused for longer.',
+    prepare(context, service) {
+      const [name, pauseMs] = [nameOf(context, 'queue'), pauseMsOf(context)];
+      const unchanged = { queueConcurrency: null, keyRate: null, keepDead: null };
       return {
-        detail: () =>
-          `${action} ${jobCount(changes.changed)} of queue ${percentEncoded(name)} (${selection})`,
+        detail: () => `pause queue ${percentEncoded(name)} for ${pauseMs / 1_000} s`,
+        run: () => changeQueue(context, service, { op: 'setlimits', name, pauseMs, ...unchanged }),
+      };
+    },
+  },
+  {
+    path: '/admin/queues/resume',
+    answer: 'Lets workers take the jobs of `?queue=NAME` again.',
+    prepare: (context, service) => setPaused(context, service, 'resume'),
+  },
+  {
+    path: '/admin/queues/drain',
+    answer:
+      'Deletes the waiting and delayed jobs of `?queue=NAME`. `changed` counts them, and `done` is false if the timeout came first.',
+    prepare(context, service) {
+      const name = nameOf(context, 'queue');
+      const [changes, shouldStop] = [changesOf(context, service, name, 'delete'), stopCondition(context)];
+      return {
+        detail: () => `drain queue ${percentEncoded(name)} (${jobCount(changes.changed)})`,
         run() {
           checkQueueExists(service, name);
-          // The selection may be empty, and the request must not look like a success at a version that cannot cancel.
-          if (action === 'cancel') checkVersion(service, cancelCommand(name, ''));
-          return state === null ? changes.byId(ids ?? []) : changes.byState(state, shouldStop);
+          return changes.drain(shouldStop);
         },
       };
-    });
-  }
-
-  for (const [path, scheduleOf] of [
-    ['/admin/schedules', declaredSchedule],
-    ['/admin/stored-schedules', storedSchedule],
-  ] as const) {
-    post(`${path}/delete`, (context) => {
-      const { description, deletion, absence } = scheduleOf(context);
+    },
+  },
+  {
+    path: '/admin/queues/delete',
+    answer: 'Deletes `?queue=NAME` with all its jobs, results, limits and schedules.',
+    prepare(context, service) {
+      const name = nameOf(context, 'queue');
       return {
-        detail: () => `delete ${description}`,
-        async run() {
-          if (countIn(await execute(context, service, deletion)) === 0) throw absence();
-          return { changed: 1, done: true };
-        },
+        detail: () => `delete queue ${percentEncoded(name)}`,
+        run: () => changeQueue(context, service, { op: 'deletequeue', name }),
       };
-    });
+    },
+  },
+  {
+    path: '/admin/jobs/retry',
+    answer:
+      'Makes dead or delayed jobs of `?queue=NAME` ready: those in `&id=ID,ID`, or all in `&state=STATE`. `changed` counts them, and `done` is false if the timeout came first.',
+    prepare: (context, service) => changeJobs(context, service, 'retry'),
+  },
+  {
+    path: '/admin/jobs/delete',
+    answer: 'Deletes dead, delayed or waiting jobs, which are selected and counted in the same way.',
+    prepare: (context, service) => changeJobs(context, service, 'delete'),
+  },
+  {
+    path: '/admin/jobs/cancel',
+    answer: 'Cancels running, delayed or waiting jobs, which are selected and counted in the same way.',
+    prepare: (context, service) => changeJobs(context, service, 'cancel'),
+  },
+  {
+    path: '/admin/schedules/run',
+    answer: 'Adds a job for `?schedule=NAME` now, and returns its `id`.',
+    prepare: (context, service) => runSchedule(context, service, declaredSchedule(context)),
+  },
+  {
+    path: '/admin/schedules/delete',
+    answer: 'Deletes `?schedule=NAME`, but not the jobs that it has enqueued.',
+    prepare: (context, service) => deleteSchedule(context, service, declaredSchedule(context)),
+  },
+  {
+    path: '/admin/stored-schedules/run',
+    answer: 'Adds a job for the stored schedule `?queue=NAME&schedule=ID` now, and returns its `id`.',
+    prepare: (context, service) => runSchedule(context, service, storedSchedule(context)),
+  },
+  {
+    path: '/admin/stored-schedules/delete',
+    answer: 'Deletes the stored schedule `?queue=NAME&schedule=ID`, but not the jobs that it has enqueued.',
+    prepare: (context, service) => deleteSchedule(context, service, storedSchedule(context)),
+  },
+];
 
-    post(`${path}/run`, (context) => {
-      const { description, name, id, absence } = scheduleOf(context);
-      return {
-        detail: () => `run ${description}`,
-        async run() {
-          const random = latin1Of(
-            service.ports?.random.bytes(RANDOM_ID_BYTES) ?? randomBytes(RANDOM_ID_BYTES),
-            0,
-          );
-          const result = await execute(context, service, { op: 'runschedule', name, id, random });
-          if (result.kind !== 'value' || result.value === null) throw absence();
-          return { changed: 1, done: true, id: shownId(result.value) };
-        },
-      };
-    });
+/** The admin routes that need the built-in keyspace. */
+export const JOB_ROUTES: readonly AdminRoute<KvService>[] = ROWS.map(({ path, answer, prepare }) => ({
+  method: 'POST',
+  path,
+  answer,
+  handle: (context, service) => runAudited(context, service, prepare(context, service)),
+}));
+
+async function runAudited(context: Context<HttpEnv>, service: KvService, change: Change): Promise<Response> {
+  const timeoutMs = timeoutOf(context);
+  const record = (outcome: string): void =>
+    service.recordOrder?.({ order: 'jobs', detail: change.detail(), by: askerOf(context), outcome });
+  try {
+    // Do a linearizable read first, because the change selects its jobs from the local state.
+    await handleOf(context, await openGroup(service)).query({ op: 'dbsize' }, 'strong', { timeoutMs });
+    const answer = await change.run();
+    record(answer.done ? 'done' : 'TIMEOUT the request ended before it had reached all jobs');
+    return context.json(answer);
+  } catch (error) {
+    const { code, message } = toHttpError(error);
+    record(`${code} ${message}`);
+    throw error;
   }
-  return app;
+}
+
+function setPaused(context: Context<HttpEnv>, service: KvService, action: 'pause' | 'resume'): Change {
+  const name = nameOf(context, 'queue');
+  const unchanged = { events: null, keyConcurrency: null, rate: null };
+  return {
+    detail: () => `${action} queue ${percentEncoded(name)}`,
+    run: () =>
+      changeQueue(context, service, { op: 'configure', name, paused: action === 'pause', ...unchanged }),
+  };
+}
+
+async function changeQueue(
+  context: Context<HttpEnv>,
+  service: KvService,
+  command: KvCommand & { readonly name: string },
+): Promise<JobsChanged> {
+  checkQueueExists(service, command.name);
+  const result = await execute(context, service, command);
+  return { changed: countIn(result.kind === 'results' ? result.results[0] : result), done: true };
+}
+
+function changeJobs(context: Context<HttpEnv>, service: KvService, action: JobAction): Change {
+  const [name, ids] = [nameOf(context, 'queue'), idsOf(context)];
+  const state = stateOf(context, STATES_OF_ACTION[action]);
+  if ((ids === null) === (state === null))
+    throw badRequest('select the jobs with either id=ID,ID or state=STATE');
+  const [changes, shouldStop] = [changesOf(context, service, name, action), stopCondition(context)];
+  const selection = state ?? ids?.map(shownId).join(', ');
+  return {
+    detail: () => `${action} ${jobCount(changes.changed)} of queue ${percentEncoded(name)} (${selection})`,
+    run() {
+      checkQueueExists(service, name);
+      // The selection may be empty, and the request must not look like a success at a version that cannot cancel.
+      if (action === 'cancel') checkVersion(service, cancelCommand(name, ''));
+      return state === null ? changes.byId(ids ?? []) : changes.byState(state, shouldStop);
+    },
+  };
+}
+
+function changesOf(
+  context: Context<HttpEnv>,
+  service: KvService,
+  name: string,
+  action: JobAction,
+): JobChanges {
+  return new JobChanges(service.machine, (command) => execute(context, service, command), name, action);
+}
+
+function runSchedule(context: Context<HttpEnv>, service: KvService, schedule: NamedSchedule): Change {
+  const { description, name, id, absence } = schedule;
+  return {
+    detail: () => `run ${description}`,
+    async run() {
+      const random = latin1Of(
+        service.ports?.random.bytes(RANDOM_ID_BYTES) ?? randomBytes(RANDOM_ID_BYTES),
+        0,
+      );
+      const result = await execute(context, service, { op: 'runschedule', name, id, random });
+      if (result.kind !== 'value' || result.value === null) throw absence();
+      return { changed: 1, done: true, id: shownId(result.value) };
+    },
+  };
+}
+
+function deleteSchedule(context: Context<HttpEnv>, service: KvService, schedule: NamedSchedule): Change {
+  return {
+    detail: () => `delete ${schedule.description}`,
+    async run() {
+      if (countIn(await execute(context, service, schedule.deletion)) === 0) throw schedule.absence();
+      return { changed: 1, done: true };
+    },
+  };
 }
 
 /** The schedule that a request names. */
@@ -189,13 +255,6 @@ function storedSchedule(context: Context<HttpEnv>): NamedSchedule {
     absence: () =>
       notFound('schedule', id, showCommand(['smalti', 'schedules', '--queue', storedText(name)])),
   };
-}
-
-/** A validated request. */
-interface Change {
-  /** Describes the change for the audit log, after it has run or failed. */
-  detail(): string;
-  run(): Promise<JobsChanged>;
 }
 
 /** Returns a function that is true once the request has timed out, or its client has disconnected. */

@@ -1,0 +1,17 @@
+import type { Logger } from '@smalti/core';
+import type { NodeService } from '@smalti/node/internal';
+import type { Context } from 'hono';
+import type { HttpEnv } from '../../requests/raw-path.ts';
+
+/** A route under `/admin`. Its token check, its entry in the reference and its mention in 404 responses follow from this row. */
+export interface AdminRoute<Service = NodeService> {
+  readonly method: 'GET' | 'POST' | 'DELETE';
+  /** The path as the reference shows it. `handle` reads a segment `{name}` with `context.req.param('name')`. */
+  readonly path: string;
+  /** Set this if the node's password is enough. By default, the route needs the admin token. */
+  readonly needs?: 'password';
+  /** Describes the route in the reference, in Markdown. */
+  readonly answer: string;
+  /** Returns the response. An `HttpError` or a `SmaltiError` that it throws becomes an error response. */
+  handle(context: Context<HttpEnv>, service: Service, logger: Logger): Promise<Response>;
+}

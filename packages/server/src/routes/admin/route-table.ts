@@ -1,0 +1,65 @@
+import type { Logger } from '@smalti/core';
+import { type NodeService, usesKeyspace } from '@smalti/node/internal';
+import { Hono } from 'hono';
+import { checkToken } from '../../requests/admin-token.ts';
+import { HttpError } from '../../requests/http-error.ts';
+import { type HttpEnv, rawPath } from '../../requests/raw-path.ts';
+import type { AdminRoute } from './admin-route.ts';
+import { BACKUP_ROUTE } from './backup-routes.ts';
+import { CLUSTER_ROUTES } from './cluster-routes.ts';
+import { JOB_ROUTES } from './job-routes.ts';
+
+/** All admin routes, in the order of the reference. */
+export const ADMIN_ROUTES = [...CLUSTER_ROUTES, ...JOB_ROUTES, BACKUP_ROUTE];
+
+/** The patterns of the admin paths that a node with a custom state machine does not serve. */
+export const ADMIN_KEYSPACE_PATHS = new Set(JOB_ROUTES.map(({ path }) => `${patternOf(parentOf(path))}/*`));
+
+/** Serves the admin routes, and answers any other request under `/admin` with a list of them. */
+export function adminRoutes(service: NodeService, token: string | null, logger: Logger): Hono<HttpEnv> {
+  const app = new Hono<HttpEnv>({ getPath: rawPath });
+  const serve = <Service>(routes: readonly AdminRoute<Service>[], served: Service): void => {
+    for (const { method, path, needs, handle } of routes) {
+      app.on(method, patternOf(path), async (context) => {
+        // The token is checked first, so that an unauthorized client does not learn whether its request is valid.
+        if (needs !== 'password') checkToken(context, token);
+        return await handle(context, served, logger);
+      });
+    }
+  };
+  serve([...CLUSTER_ROUTES, BACKUP_ROUTE], service);
+  if (usesKeyspace(service)) serve(JOB_ROUTES, service);
+  app.all('/admin/*', (context) => {
+    checkToken(context, token);
+    const { method, path } = context.req;
+    throw new HttpError(404, 'NOT_FOUND', `${method} ${path}: no such route; use ${listRoutes()}`);
+  });
+  return app;
+}
+
+/** Lists the routes, and names a parent path only once: `POST /admin/schedules/run and /delete`. */
+function listRoutes(): string {
+  const groups = new Map<string, string[]>();
+  for (const path of new Set(ADMIN_ROUTES.map((route) => route.path))) {
+    const methods = ADMIN_ROUTES.filter((route) => route.path === path).map((route) => route.method);
+    const start = `${join(methods, ' and ')} ${parentOf(path)}`;
+    groups.set(start, [...(groups.get(start) ?? []), path.slice(parentOf(path).length)]);
+  }
+  const deleteLast = (a: string, b: string): number => Number(a === '/delete') - Number(b === '/delete');
+  const texts = [...groups].map(([start, actions]) => start + join(actions.sort(deleteLast), ' and '));
+  return join(texts, ', or ');
+}
+
+function join(items: readonly string[], lastSeparator: string): string {
+  return items.length < 2 ? items.join('') : items.slice(0, -1).join(', ') + lastSeparator + items.at(-1);
+}
+
+/** Removes the last segment of a path, unless only `/admin` would remain. */
+function parentOf(path: string): string {
+  return path.replace(/^(\/admin\/.+)\/[^/]+$/, '$1');
+}
+
+/** Converts the parameters of a path to Hono's syntax. */
+function patternOf(path: string): string {
+  return path.replace(/\{(\w+)\}/g, ':$1');
+}
