@@ -12,7 +12,7 @@ import { type Context, Hono } from 'hono';
 import { checkToken } from '../requests/admin-token.ts';
 import { knownReaderOnly, ownPageOnly } from '../requests/cross-origin.ts';
 import { checkWeakRead } from '../requests/group-handles.ts';
-import { HttpError } from '../requests/http-error.ts';
+import { HttpError, notReady } from '../requests/http-error.ts';
 import { binaryParameter } from '../requests/parameters.ts';
 import { etagOf } from '../requests/preconditions.ts';
 import { type HttpEnv, rawPath } from '../requests/raw-path.ts';
@@ -37,7 +37,7 @@ export function pageRoutes(service: NodeService, access: Access, token: string |
 
   app.get('/page/cluster', async (context) => {
     const view = service.overview?.look() ?? null;
-    if (view === null) throw new HttpError(503, 'NOT_READY', 'this node is starting or shutting down');
+    if (view === null) throw notReady();
     return json(context, await view);
   });
 

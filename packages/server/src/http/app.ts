@@ -7,9 +7,9 @@ import { gone, HttpError, STATUS, sendError, toHttpError } from '../requests/htt
 import { HTTP_ERROR_CATALOGUE } from '../requests/http-error-catalogue.ts';
 import { type HttpEnv, rawPath } from '../requests/raw-path.ts';
 import { ADMIN_KEYSPACE_PATHS, adminRoutes } from '../routes/admin/route-table.ts';
-import { kvRoutes, sessionRoutes } from '../routes/kv-routes.ts';
+import { kvRoutes } from '../routes/kv-routes.ts';
 import { listingRoutes } from '../routes/listing-routes.ts';
-import { auditRoute, eventRoutes, metricsRoute } from '../routes/monitoring-routes.ts';
+import { monitoringRoutes } from '../routes/monitoring-routes.ts';
 import { noSuchPath } from '../routes/route-catalogue.ts';
 import { statusRoutes } from '../routes/status-routes.ts';
 import { processClock } from '../shares/process-clock.ts';
@@ -58,16 +58,13 @@ export function routesOf(
   if (usesKeyspace(service)) {
     app.use(withinShare(service, shares, maxValueBytes));
     app.route('/', kvRoutes(service, maxValueBytes));
-    app.route('/', sessionRoutes(service));
     app.route('/', listingRoutes(service, access, adminToken));
   } else {
     for (const path of KEYSPACE_PATHS) app.all(path, () => Promise.reject(noKeyspace(service)));
   }
   app.route('/', statusRoutes(service));
-  app.route('/', metricsRoute(service));
+  app.route('/', monitoringRoutes(service, adminToken));
   app.route('/', adminRoutes(service, adminToken, logger));
-  app.route('/', auditRoute(service, adminToken));
-  app.route('/', eventRoutes(service));
   app.route('/', pageRoutes(service, access, adminToken));
   for (const code of RESPONSE_ERROR_CODES) service.metrics?.meter.count('http.errors', 0, { code });
   const refuse = (context: Context<HttpEnv>, error: HttpError): Response => {

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import type { KvGroup, KvHandle, KvService } from '@smalti/node/internal';
 import type { Context } from 'hono';
-import { HttpError } from './http-error.ts';
+import { notReady } from './http-error.ts';
 import type { HttpEnv } from './raw-path.ts';
 
 const handles = new WeakMap<Socket, { readonly group: KvGroup; readonly handle: KvHandle }>();
@@ -26,9 +26,7 @@ export function handleOf(context: Context<HttpEnv>, group: KvGroup): KvHandle {
 export async function openGroup(service: KvService): Promise<KvGroup> {
   if (service.group === null) await service.opened();
   const { group } = service;
-  if (group === null) {
-    throw new HttpError(503, 'NOT_READY', 'this node is starting or shutting down', 'not-applied');
-  }
+  if (group === null) throw notReady('not-applied');
   return group;
 }
 

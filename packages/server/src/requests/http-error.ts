@@ -73,6 +73,11 @@ export function badRequest(message: string): HttpError {
   return new HttpError(400, 'BAD_REQUEST', message, 'not-applied');
 }
 
+/** Returns the error for a request that needs the Raft group while it is not open. */
+export function notReady(outcome: Outcome = 'none'): HttpError {
+  return new HttpError(503, 'NOT_READY', 'this node is starting or shutting down', outcome);
+}
+
 /** Returns the error for a request that its client aborted before it was complete. */
 export function gone(): HttpError {
   return new HttpError(400, 'BAD_REQUEST', 'the client aborted the request');
@@ -121,7 +126,11 @@ export function sendError(context: Context, error: HttpError): Response {
  * @throws HttpError 405.
  */
 export function refuseHead(context: Context): void {
-  if (context.req.method !== 'HEAD') return;
-  context.header('allow', 'GET');
-  throw new HttpError(405, 'METHOD_NOT_ALLOWED', `${context.req.path} supports only GET`);
+  if (context.req.method === 'HEAD') throw onlyGet(context, 'GET');
+}
+
+/** Returns the error for any other method on a path that supports only GET, and sets the `allow` header. */
+export function onlyGet(context: Context, allow = 'GET, HEAD'): HttpError {
+  context.header('allow', allow);
+  return new HttpError(405, 'METHOD_NOT_ALLOWED', `${context.req.path} supports only GET`);
 }

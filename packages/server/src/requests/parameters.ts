@@ -9,11 +9,7 @@ const MAX_WAIT_MS = 300_000;
 export function flagOf(context: Context<HttpEnv>, name: string): boolean {
   const text = context.req.query(name) ?? 'false';
   if (text === 'true' || text === 'false') return text === 'true';
-  throw new HttpError(
-    400,
-    'BAD_REQUEST',
-    `${name}=${JSON.stringify(text.slice(0, 40))}: must be true or false`,
-  );
+  throw invalidParameter(name, text, 'true or false');
 }
 
 /** Returns a timeout parameter, in milliseconds. @throws HttpError 400. */
@@ -38,10 +34,13 @@ export function binaryParameter(context: Context<HttpEnv>, name: string): string
 export function wholeNumber(name: string, text: string, max: number, what: string): number {
   const value = /^\d{1,16}$/.test(text) ? Number(text) : Number.NaN;
   if (value <= max) return value;
-  const shown = JSON.stringify(text.slice(0, 40));
-  throw new HttpError(
+  throw invalidParameter(name, text, `${what}, a whole number of at most ${max}`);
+}
+
+export function invalidParameter(name: string, text: string, expected: string): HttpError {
+  return new HttpError(
     400,
     'BAD_REQUEST',
-    `${name}=${shown}: must be ${what}, a whole number of at most ${max}`,
+    `${name}=${JSON.stringify(text.slice(0, 40))}: must be ${expected}`,
   );
 }

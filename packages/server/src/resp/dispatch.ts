@@ -24,13 +24,13 @@ export function runCommand(call: ClientCall): string | null {
     if (http !== null) return http;
     // Redis returns NOAUTH here for the commands that it knows, and it knows many commands that are unknown to Smalti.
     if (!call.connection.authenticated) return NO_AUTH;
-    return refused(call, name, failure(unsupportedCommand(word(call, 0)) ?? unknownCommand(call.words)));
+    return refuseCommand(call, failure(unsupportedCommand(word(call, 0)) ?? unknownCommand(call.words)));
   }
   const { connection } = call;
   call.command = command;
   connection.lastCommand = command.name;
   const refusal = refusalOf(call, command) ?? refuseWhileSubscribed(call, name);
-  if (refusal !== null) return refused(call, name, refusal);
+  if (refusal !== null) return refuseCommand(call, refusal);
   call.accepted = true;
   notePurpose(connection, name);
   if (connection.server.monitors.size > 0) feedMonitors(call, command);
@@ -40,11 +40,7 @@ export function runCommand(call: ClientCall): string | null {
 
 /** Refuses a request with `reply` without running it. An open transaction is aborted. */
 export function refuseCommand(call: Call, reply: string): string {
-  return refused(call, word(call, 0).toLowerCase(), reply);
-}
-
-function refused(call: Call, name: string, reply: string): string {
-  return call.connection.transaction.open ? spoil(call, name, reply) : reply;
+  return call.connection.transaction.open ? spoil(call, word(call, 0).toLowerCase(), reply) : reply;
 }
 
 /** Returns Redis's message for an unknown command, with up to 128 characters of its arguments. */

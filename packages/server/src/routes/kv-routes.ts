@@ -5,8 +5,8 @@ import { gatewayOf, guardedHandle, type KvService } from '@smalti/node/internal'
 import type { CommandOptions, Consistency } from '@smalti/raft';
 import { type Context, Hono } from 'hono';
 import { handleOf, openGroup } from '../requests/group-handles.ts';
-import { HttpError } from '../requests/http-error.ts';
-import { wholeNumber } from '../requests/parameters.ts';
+import { badRequest, HttpError } from '../requests/http-error.ts';
+import { invalidParameter, wholeNumber } from '../requests/parameters.ts';
 import { etagOf, isNotModified, preconditionsOf } from '../requests/preconditions.ts';
 import { decodeKey, type HttpEnv, rawPath } from '../requests/raw-path.ts';
 import { readBody } from '../requests/read-body.ts';
@@ -18,7 +18,7 @@ export const KEY_PATH = '/kv/';
 const PIECE_BYTES = 256 * 1024;
 const MAX_AGE_MS = 86_400_000;
 
-/** `GET`, `PUT` and `DELETE /kv/{key}`: raw bytes, linearizable unless asked otherwise, and conditional by ETag. */
+/** `/kv/{key}`: raw bytes, linearizable by default, and conditional by ETag. `/sessions` opens a client session for its writes. */
 export function kvRoutes(service: KvService, maxValueBytes: number): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
 
@@ -54,8 +54,7 @@ export function kvRoutes(service: KvService, maxValueBytes: number): Hono<HttpEn
     const value = (await readBody(context, maxValueBytes)).toString('latin1');
     // RFC 9110, section 14.5: reject a partial PUT, because the partial content would replace the whole value.
     if (context.req.header('content-range') !== undefined) {
-      const message = 'Content-Range is not supported in a PUT: send the whole value';
-      throw new HttpError(400, 'BAD_REQUEST', message, 'not-applied');
+      throw badRequest('Content-Range is not supported in a PUT: send the whole value');
     }
     const plain = { when: 'always', expiry: 'never', get: false } as const;
     await write(context, service, key, { op: 'set', key, value, ...plain });
@@ -74,12 +73,7 @@ export function kvRoutes(service: KvService, maxValueBytes: number): Hono<HttpEn
     context.header('allow', 'GET, HEAD, PUT, DELETE');
     throw new HttpError(405, 'METHOD_NOT_ALLOWED', 'a key supports GET, PUT and DELETE');
   });
-  return app;
-}
 
-/** `POST /sessions` opens a client session and returns its name. */
-export function sessionRoutes(service: KvService): Hono<HttpEnv> {
-  const app = new Hono<HttpEnv>({ getPath: rawPath });
   app.post('/sessions', async (context) => {
     const session = await (await openGroup(service)).openSession();
     return context.json({ session }, 201);
@@ -152,7 +146,7 @@ function headerNumber(context: Context<HttpEnv>, name: string): number | null {
   const text = context.req.header(name);
   if (text === undefined) return null;
   if (/^\d{1,15}$/.test(text)) return Number(text);
-  throw new HttpError(400, 'BAD_REQUEST', `${name} must be an integer of at least 0`, 'not-applied');
+  throw badRequest(`${name} must be an integer of at least 0`);
 }
 
 /** Sets the headers with the log position of the response. */
@@ -186,8 +180,7 @@ function consistencyOf(context: Context<HttpEnv>): Consistency {
   }
   const text = named ?? 'strong';
   if (text === 'strong' || text === 'weak') return text;
-  const shown = JSON.stringify(text.slice(0, 40));
-  throw new HttpError(400, 'BAD_REQUEST', `consistency=${shown}: must be strong or weak`);
+  throw invalidParameter('consistency', text, 'strong or weak');
 }
 
 function notFound(): HttpError {

@@ -4,17 +4,18 @@ import type { GroupEvent } from '@smalti/raft';
 import { type Context, Hono } from 'hono';
 import { stream } from 'hono/streaming';
 import { checkToken } from '../requests/admin-token.ts';
-import { HttpError, refuseHead } from '../requests/http-error.ts';
+import { HttpError, notReady, onlyGet, refuseHead } from '../requests/http-error.ts';
 import { type HttpEnv, rawPath } from '../requests/raw-path.ts';
 
 /** The content type of Prometheus's text format. */
 const PROMETHEUS_TEXT = 'text/plain; version=0.0.4; charset=utf-8';
 const SSE = 'text/event-stream';
 
-/** `GET /metrics` serves Prometheus, even while the node is opening its log. */
-export function metricsRoute(service: NodeService): Hono<HttpEnv> {
+/** `/metrics`, `/audit` and `/events`. */
+export function monitoringRoutes(service: NodeService, token: string | null): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
 
+  // The metrics are served even while the node is opening its log.
   app.get('/metrics', async (context) => {
     const { metrics = null } = service;
     if (metrics === null) throw new HttpError(404, 'NOT_FOUND', 'this node does not collect metrics');
@@ -24,17 +25,6 @@ export function metricsRoute(service: NodeService): Hono<HttpEnv> {
     return context.body(text);
   });
 
-  app.all('/metrics', (context) => {
-    context.header('allow', 'GET, HEAD');
-    throw new HttpError(405, 'METHOD_NOT_ALLOWED', '/metrics supports only GET');
-  });
-  return app;
-}
-
-/** `GET /audit` returns the admin operations that this node has recorded, oldest first. It needs the admin token. */
-export function auditRoute(service: NodeService, token: string | null): Hono<HttpEnv> {
-  const app = new Hono<HttpEnv>({ getPath: rawPath });
-
   app.get('/audit', (context) => {
     checkToken(context, token);
     const { audit = null, node } = service;
@@ -43,34 +33,22 @@ export function auditRoute(service: NodeService, token: string | null): Hono<Htt
     return context.json({ id: node.id, entries: audit.entries });
   });
 
-  app.all('/audit', (context) => {
-    context.header('allow', 'GET, HEAD');
-    throw new HttpError(405, 'METHOD_NOT_ALLOWED', '/audit supports only GET');
-  });
-  return app;
-}
-
-/** `GET /events` streams this node's group events from now on, as JSON lines or as server-sent events. */
-export function eventRoutes(service: NodeService): Hono<HttpEnv> {
-  const app = new Hono<HttpEnv>({ getPath: rawPath });
-
   app.get('/events', (context) => {
     refuseHead(context);
     const { group } = service;
-    if (group === null) throw new HttpError(503, 'NOT_READY', 'this node is starting or shutting down');
+    if (group === null) throw notReady();
     const asStream = (context.req.header('accept') ?? '').includes(SSE);
     context.header('content-type', asStream ? SSE : 'application/x-ndjson');
     context.header('cache-control', 'no-store');
     return streamEvents(context, group, asStream);
   });
 
-  app.all('/events', (context) => {
-    context.header('allow', 'GET');
-    throw new HttpError(405, 'METHOD_NOT_ALLOWED', '/events supports only GET');
-  });
+  for (const path of ['/metrics', '/audit']) app.all(path, (context) => Promise.reject(onlyGet(context)));
+  app.all('/events', (context) => Promise.reject(onlyGet(context, 'GET')));
   return app;
 }
 
+/** Streams this node's group events from now on, as JSON lines or as server-sent events. */
 function streamEvents(context: Context<HttpEnv>, group: AnyGroup, asStream: boolean): Response {
   return stream(context, async (out) => {
     const gone = new AbortController();

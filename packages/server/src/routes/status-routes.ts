@@ -9,13 +9,11 @@ import {
 } from '@smalti/node/internal';
 import type { CheckpointStatus, MemoryUse, SyncStatus } from '@smalti/raft';
 import { type Context, Hono } from 'hono';
-import { HttpError } from '../requests/http-error.ts';
-import { wholeNumber } from '../requests/parameters.ts';
+import { HttpError, notReady, onlyGet } from '../requests/http-error.ts';
+import { timeoutOf, wholeNumber } from '../requests/parameters.ts';
 import { type HttpEnv, rawPath } from '../requests/raw-path.ts';
 import { type Digest, Digests } from './digests.ts';
 
-const DEFAULT_WAIT_MS = 10_000;
-const MAX_WAIT_MS = 300_000;
 /** Frequent pollers should omit the digest, which is recomputed over the whole state after every change. */
 const NO_DIGEST = 'none';
 
@@ -55,21 +53,13 @@ export function statusRoutes(service: NodeService): Hono<HttpEnv> {
       digest = await digests.latest();
     } else {
       const index = wholeNumber('digest', wanted, Number.MAX_SAFE_INTEGER, 'the index of a log entry');
-      const timeout = context.req.query('timeout');
-      const what = 'the timeout in milliseconds';
-      const timeoutMs =
-        timeout === undefined ? DEFAULT_WAIT_MS : wholeNumber('timeout', timeout, MAX_WAIT_MS, what);
-      digest = await digests.at(group, index, timeoutMs);
+      digest = await digests.at(group, index, timeoutOf(context));
     }
     return context.json({ ...statusOf(service, digest), ...backups });
   });
 
-  for (const path of ['/healthz', '/readyz', '/status']) {
-    app.all(path, (context) => {
-      context.header('allow', 'GET, HEAD');
-      throw new HttpError(405, 'METHOD_NOT_ALLOWED', `${path} supports only GET`);
-    });
-  }
+  for (const path of ['/healthz', '/readyz', '/status'])
+    app.all(path, (context) => Promise.reject(onlyGet(context)));
   return app;
 }
 
@@ -181,8 +171,4 @@ function sessionView(session: NonNullable<SyncStatus['session']>): Record<string
     mostHeldBytes: progress?.mostHeldBytes ?? null,
     keptBytes,
   };
-}
-
-function notReady(): HttpError {
-  return new HttpError(503, 'NOT_READY', 'this node is starting or shutting down');
 }

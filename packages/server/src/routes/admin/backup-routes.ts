@@ -2,7 +2,7 @@ import { partsOf, writeArchive } from '@smalti/backup';
 import { decodeRoot, isSnapshotStateMachine, type Logger, type Manifest, SmaltiError } from '@smalti/core';
 import type { KvCheckpoints, NodeService } from '@smalti/node/internal';
 import type { Context } from 'hono';
-import { HttpError, refuseHead } from '../../requests/http-error.ts';
+import { HttpError, notReady, refuseHead } from '../../requests/http-error.ts';
 import { flagOf, timeoutOf } from '../../requests/parameters.ts';
 import type { HttpEnv } from '../../requests/raw-path.ts';
 import type { AdminRoute } from './admin-route.ts';
@@ -115,8 +115,7 @@ export async function takeCheckpoint(
 }
 
 function none(service: NodeService): HttpError {
-  if (service.group === null)
-    return new HttpError(503, 'NOT_READY', 'this node is starting or shutting down');
+  if (service.group === null) return notReady();
   if (!isSnapshotStateMachine(service.machine)) {
     const text = `the state machine ${service.machine.descriptor.name} has no snapshots, which checkpoints and backups need: implement SnapshotStateMachine, or use defineMachine`;
     return new HttpError(404, 'NO_CHECKPOINT', text);

@@ -3,7 +3,7 @@ import { type AnyGroup, byName, membersAsLed, type NodeService } from '@smalti/n
 import type { ChangeOptions, GroupStatus, MemberChange } from '@smalti/raft';
 import type { Context } from 'hono';
 import { askerOf } from '../../requests/admin-token.ts';
-import { HttpError } from '../../requests/http-error.ts';
+import { HttpError, notReady } from '../../requests/http-error.ts';
 import { flagOf, timeoutOf, wholeNumber } from '../../requests/parameters.ts';
 import type { HttpEnv } from '../../requests/raw-path.ts';
 import type { AdminRoute } from './admin-route.ts';
@@ -211,8 +211,6 @@ function isCalled({ id, incarnation }: Pick<GroupStatus, 'id' | 'incarnation'>, 
 
 function groupOf(service: NodeService): AnyGroup {
   const { group } = service;
-  if (group === null) {
-    throw new HttpError(503, 'NOT_READY', 'this node is starting or shutting down', 'not-applied');
-  }
+  if (group === null) throw notReady('not-applied');
   return group;
 }

@@ -2,7 +2,7 @@ import { isSkipReason, MAX_SKIP_REASON_BYTES, type Member, toIncarnation, toPeer
 import { decodeText, unreachable } from '@smalti/node/internal';
 import type { GroupStatus } from '@smalti/raft';
 import type { Context } from 'hono';
-import { badRequest, HttpError } from '../../requests/http-error.ts';
+import { badRequest } from '../../requests/http-error.ts';
 import { wholeNumber } from '../../requests/parameters.ts';
 import type { HttpEnv } from '../../requests/raw-path.ts';
 import { readBody } from '../../requests/read-body.ts';
@@ -74,14 +74,8 @@ function parseMember(text: string): MemberFields {
   return value as MemberFields;
 }
 
-/** The entry to skip, and the reason. */
-interface SkipRequest {
-  readonly index: number;
-  readonly reason: string;
-}
-
 /** Reads the index from the path and the reason from the JSON body. @throws HttpError `BAD_REQUEST`. */
-export async function readSkip(context: Context<HttpEnv>): Promise<SkipRequest> {
+export async function readSkip(context: Context<HttpEnv>): Promise<{ index: number; reason: string }> {
   const index = wholeNumber('index', context.req.param('index') ?? '', Number.MAX_SAFE_INTEGER, 'an index');
   return { index, reason: reasonOf(decodeText(await readBody(context, MAX_SKIP_BODY_BYTES))) };
 }
@@ -95,10 +89,7 @@ function reasonOf(text: string): string {
   }
   const reason = typeof value === 'object' && value !== null && 'reason' in value ? value.reason : null;
   if (typeof reason === 'string' && isSkipReason(reason)) return reason;
-  throw new HttpError(
-    400,
-    'BAD_REQUEST',
+  throw badRequest(
     `the body must be JSON with a reason of 1 to ${MAX_SKIP_REASON_BYTES} bytes, such as {"reason": "ticket 17"}`,
-    'not-applied',
   );
 }
