@@ -10,13 +10,13 @@ import {
 import type { Misfortune } from '@smalti/node/view';
 import { type Context, Hono } from 'hono';
 import { checkToken } from '../requests/admin-token.ts';
-import { knownReaderOnly, ownPageOnly } from '../requests/cross-origin.ts';
+import { guardListings, sameOriginOnly } from '../requests/cross-origin.ts';
 import { checkWeakRead } from '../requests/group-handles.ts';
 import { HttpError, notReady } from '../requests/http-error.ts';
 import { binaryParameter } from '../requests/parameters.ts';
 import { etagOf } from '../requests/preconditions.ts';
 import { type HttpEnv, rawPath } from '../requests/raw-path.ts';
-import { noSuchPath, pageForBrowsers } from '../routes/route-catalogue.ts';
+import { dashboardNeedsHtml, noSuchPath } from '../routes/route-catalogue.ts';
 import { keyContent } from './key-content.ts';
 import { keyPage } from './key-pages.ts';
 import { sendFile } from './static-files.ts';
@@ -24,16 +24,16 @@ import { sendFile } from './static-files.ts';
 const FAULTS: readonly string[] = ['kill', 'pause', 'cut-off', 'heal'] satisfies Misfortune[];
 
 /** The routes of the dashboard: the page at `/`, and its files and API under `/page/`. */
-export function pageRoutes(service: NodeService, access: Access, token: string | null): Hono<HttpEnv> {
+export function dashboardRoutes(service: NodeService, access: Access, token: string | null): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
 
   app.get('/', (context) => {
     // Clients other than browsers get the list of routes.
-    if (!(context.req.header('accept') ?? '').includes('text/html')) throw pageForBrowsers();
+    if (!(context.req.header('accept') ?? '').includes('text/html')) throw dashboardNeedsHtml();
     return sendFile(context, 'index.html');
   });
 
-  app.use('/page/*', ownPageOnly);
+  app.use('/page/*', sameOriginOnly);
 
   app.get('/page/cluster', async (context) => {
     const view = service.overview?.look() ?? null;
@@ -48,20 +48,20 @@ export function pageRoutes(service: NodeService, access: Access, token: string |
 
   if (usesKeyspace(service)) addKeyRoutes(app, service, access, token);
 
-  app.post('/page/nodes/:node/:misfortune', (context) => {
-    const rehearsal = rehearsalOf(context, service, token);
-    const { node, misfortune } = context.req.param();
-    if (!FAULTS.includes(misfortune)) throw noSuchPath();
-    refuseLast(rehearsal, node, misfortune as Misfortune);
-    return answerFirst(context, () => rehearsal.strike(node, misfortune as Misfortune));
+  app.post('/page/nodes/:node/:fault', (context) => {
+    const demo = demoOf(context, service, token);
+    const { node, fault } = context.req.param();
+    if (!FAULTS.includes(fault)) throw noSuchPath();
+    refuseLast(demo, node, fault as Misfortune);
+    return answerFirst(context, () => demo.strike(node, fault as Misfortune));
   });
 
   app.post('/page/writes/:wanted', (context) => {
-    const rehearsal = rehearsalOf(context, service, token);
+    const demo = demoOf(context, service, token);
     const { wanted } = context.req.param();
     if (!usesKeyspace(service))
       throw new HttpError(409, 'BAD_REQUEST', 'demo writes need the built-in keyspace', 'not-applied');
-    return answerFirst(context, () => rehearsal.write(wanted === 'on'));
+    return answerFirst(context, () => demo.write(wanted === 'on'));
   });
 
   app.get('/page/:file', (context) => sendFile(context, context.req.param('file')));
@@ -69,8 +69,8 @@ export function pageRoutes(service: NodeService, access: Access, token: string |
 }
 
 function addKeyRoutes(app: Hono<HttpEnv>, service: KvService, access: Access, token: string | null): void {
-  app.use('/page/keys', knownReaderOnly(access, token));
-  app.use('/page/key', knownReaderOnly(access, token));
+  app.use('/page/keys', guardListings(access, token));
+  app.use('/page/key', guardListings(access, token));
 
   app.get('/page/keys', async (context) => {
     await checkWeakRead(context, service);
@@ -101,23 +101,23 @@ function json(context: Context<HttpEnv>, text: string): Response {
   return context.body(text);
 }
 
-function rehearsalOf(context: Context<HttpEnv>, service: NodeService, token: string | null): KvRehearsal {
+function demoOf(context: Context<HttpEnv>, service: NodeService, token: string | null): KvRehearsal {
   checkToken(context, token);
-  const { rehearsal = null } = service;
-  if (rehearsal !== null && rehearsal.view !== null) return rehearsal;
+  const { rehearsal: demo = null } = service;
+  if (demo !== null && demo.view !== null) return demo;
   const why = 'the dashboard can inject faults only into nodes that smalti start runs';
   throw new HttpError(409, 'BAD_REQUEST', why, 'not-applied');
 }
 
 /** Refuses to stop the last running node, because no dashboard would be left to heal the others. */
-function refuseLast(rehearsal: KvRehearsal, node: string, misfortune: Misfortune): void {
-  const nodes = rehearsal.view?.nodes ?? [];
+function refuseLast(demo: KvRehearsal, node: string, fault: Misfortune): void {
+  const nodes = demo.view?.nodes ?? [];
   if (!nodes.some(({ id }) => id === node)) {
     throw new HttpError(404, 'NOT_FOUND', `smalti start is not running a node ${node}`, 'not-applied');
   }
   const answers = ({ id, state }: (typeof nodes)[number]): boolean =>
     id !== node && (state === 'runs' || state === 'cut-off');
-  if (misfortune === 'heal' || misfortune === 'cut-off' || nodes.some(answers)) return;
+  if (fault === 'heal' || fault === 'cut-off' || nodes.some(answers)) return;
   const why = `${node} is the last running node: heal another one first`;
   throw new HttpError(409, 'BAD_REQUEST', why, 'not-applied');
 }

@@ -11,7 +11,7 @@ const AT_ONCE = 100;
 /** A page ends early when its keys or member names total this many bytes, because names are never truncated. */
 export const MAX_NAME_BYTES = 256 * 1024;
 
-export interface KeyQuestion {
+export interface KeyQuery {
   readonly prefix: string;
   /** The last key of the previous page, or null for the first page. */
   readonly after: string | null;
@@ -20,7 +20,7 @@ export interface KeyQuestion {
 }
 
 /** Returns a page of key summaries in byte order. A short or empty page can still have a next page. */
-export function keyPage(machine: KvMachine, now: number, { prefix, after, type }: KeyQuestion): KeyPage {
+export function keyPage(machine: KvMachine, now: number, { prefix, after, type }: KeyQuery): KeyPage {
   const keys: KeySummary[] = [];
   let last = after;
   let examined = 0;

@@ -1,9 +1,9 @@
 import type { ErrorCode, Logger } from '@smalti/core';
 import { Access, CALL_ERROR_CODES, type NodeService, usesKeyspace } from '@smalti/node/internal';
 import { type Context, Hono } from 'hono';
-import { pageRoutes } from '../dashboard/dashboard-routes.ts';
-import { refusePages } from '../requests/cross-origin.ts';
-import { gone, HttpError, STATUS, sendError, toHttpError } from '../requests/http-error.ts';
+import { dashboardRoutes } from '../dashboard/dashboard-routes.ts';
+import { guardWrites } from '../requests/cross-origin.ts';
+import { clientAborted, HttpError, STATUS, sendError, toHttpError } from '../requests/http-error.ts';
 import { HTTP_ERROR_CATALOGUE } from '../requests/http-error-catalogue.ts';
 import { type HttpEnv, rawPath } from '../requests/raw-path.ts';
 import { ADMIN_KEYSPACE_PATHS, adminRoutes } from '../routes/admin/route-table.ts';
@@ -15,7 +15,7 @@ import { statusRoutes } from '../routes/status-routes.ts';
 import { processClock } from '../shares/process-clock.ts';
 import { Shares } from '../shares/shares.ts';
 import { checkAccess } from './check-access.ts';
-import { withinShare } from './enforce-share.ts';
+import { enforceShare } from './enforce-share.ts';
 
 /** The codes that an error response can have. The error counter starts at 0 for each of them. */
 const RESPONSE_ERROR_CODES: ReadonlySet<string> = new Set([
@@ -45,7 +45,7 @@ function noKeyspace({ machine }: NodeService): HttpError {
 }
 
 /** Returns the application with all routes. */
-export function routesOf(
+export function createApp(
   service: NodeService,
   logger: Logger,
   { maxValueBytes, adminToken }: { readonly maxValueBytes: number; readonly adminToken: string | null },
@@ -53,10 +53,10 @@ export function routesOf(
   shares = new Shares(processClock),
 ): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
-  app.use(refusePages(adminToken));
+  app.use(guardWrites(adminToken));
   app.use(checkAccess(access, adminToken));
   if (usesKeyspace(service)) {
-    app.use(withinShare(service, shares, maxValueBytes));
+    app.use(enforceShare(service, shares, maxValueBytes));
     app.route('/', kvRoutes(service, maxValueBytes));
     app.route('/', listingRoutes(service, access, adminToken));
   } else {
@@ -65,7 +65,7 @@ export function routesOf(
   app.route('/', statusRoutes(service));
   app.route('/', monitoringRoutes(service, adminToken));
   app.route('/', adminRoutes(service, adminToken, logger));
-  app.route('/', pageRoutes(service, access, adminToken));
+  app.route('/', dashboardRoutes(service, access, adminToken));
   for (const code of RESPONSE_ERROR_CODES) service.metrics?.meter.count('http.errors', 0, { code });
   const refuse = (context: Context<HttpEnv>, error: HttpError): Response => {
     service.metrics?.meter.count('http.errors', 1, { code: error.code });
@@ -75,7 +75,7 @@ export function routesOf(
   app.onError((error, context) => {
     // The client disconnected during the request. That is not a server error, and the response is never received.
     if (context.req.raw.signal.aborted && 'code' in error && error.code === 'ECONNRESET')
-      return sendError(context, gone());
+      return sendError(context, clientAborted());
     const answer = toHttpError(error);
     if (answer.code === 'INTERNAL') logger.error('a request failed', { path: context.req.path, error });
     return refuse(context, answer);

@@ -5,7 +5,7 @@ import type { Access, NodeService } from '@smalti/node/internal';
 import type { ClientEndpoint } from '../client/client-endpoint.ts';
 import { HttpError } from '../requests/http-error.ts';
 import type { Shares } from '../shares/shares.ts';
-import { rawAnswer } from './raw-response.ts';
+import { rawErrorResponse } from './raw-response.ts';
 
 /** Equals `CLIENT_PATH` of `@smalti/client`, which is not loaded before a client connects. */
 const CLIENT_PATH = '/client';
@@ -55,7 +55,7 @@ export class ClientUpgrades {
   accept(request: IncomingMessage, socket: Socket, head: Buffer): void {
     socket.on('error', () => socket.destroy());
     this.#upgrade(request, socket, head).catch((error: unknown) => {
-      if (error instanceof HttpError) return void socket.end(rawAnswer(error), () => socket.destroy());
+      if (error instanceof HttpError) return void socket.end(rawErrorResponse(error), () => socket.destroy());
       this.#logger.error('a client could not be served', { error });
       socket.destroy();
     });
@@ -87,7 +87,7 @@ export class ClientUpgrades {
     if (dismissal !== null) {
       // A proxy tries its next node after a 503, but not after a WebSocket that is accepted and then closed.
       const error = new HttpError(503, 'OFFLINE', dismissal, 'not-applied');
-      socket.end(rawAnswer(error, [`smalti-cause: ${dismissal}`]), () => socket.destroy());
+      socket.end(rawErrorResponse(error, [`smalti-cause: ${dismissal}`]), () => socket.destroy());
       return;
     }
     const { group } = this.#service;

@@ -2,8 +2,8 @@ import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import { HttpError } from '../requests/http-error.ts';
 import type { DescriptorReserve } from '../sockets/descriptor-reserve.ts';
-import { turnAway } from '../sockets/refuse-connection.ts';
-import { rawAnswer } from './raw-response.ts';
+import { refuseConnection } from '../sockets/refuse-connection.ts';
+import { rawErrorResponse } from './raw-response.ts';
 
 /**
  * Limits the number of HTTP connections. A connection over the limit gets a 503, whatever it requests. Client WebSockets have the same
@@ -29,7 +29,7 @@ export class ConnectionLimit {
       if (this.open - this.#clients <= maxConnections && !reserve.isTouchedBy(socket, 'http')) return;
       this.refused += 1;
       this.#refused.add(socket);
-      turnAway(socket, tooMany(), reserve.isTouchedBy(socket, 'nobody'));
+      refuseConnection(socket, tooMany(), reserve.isTouchedBy(socket, 'nobody'));
     });
   }
 
@@ -42,7 +42,7 @@ export class ConnectionLimit {
     if (this.hasRefused(socket)) return false;
     if (this.#clients >= this.#maxConnections && !makeRoom()) {
       this.refused += 1;
-      turnAway(socket, tooMany(), false);
+      refuseConnection(socket, tooMany(), false);
       return false;
     }
     this.#clients += 1;
@@ -60,5 +60,5 @@ export class ConnectionLimit {
 
 function tooMany(): string {
   const message = 'too many connections: close some, or try another node';
-  return rawAnswer(new HttpError(503, 'OVERLOADED', message, 'not-applied'));
+  return rawErrorResponse(new HttpError(503, 'OVERLOADED', message, 'not-applied'));
 }

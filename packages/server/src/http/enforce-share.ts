@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 import type { Timer } from '@smalti/core';
 import { gatewayOf, type KvService, type Ticket } from '@smalti/node/internal';
 import type { Context, MiddlewareHandler } from 'hono';
-import { gone, HttpError } from '../requests/http-error.ts';
+import { clientAborted, HttpError } from '../requests/http-error.ts';
 import type { HttpEnv } from '../requests/raw-path.ts';
 import { keyOf } from '../routes/kv-routes.ts';
 import { HANDSHAKE_MS, HTTP_REQUEST_MS, transferMs } from '../shares/costs.ts';
@@ -13,7 +13,7 @@ import { Tenant } from '../shares/tenant.ts';
 const MAX_WAIT_MS = 10_000;
 
 /** Keeps the requests of a ticket holder within the share of the ticket's subject. They are all requests for one key. */
-export function withinShare(
+export function enforceShare(
   service: KvService,
   shares: Shares,
   maxValueBytes: number,
@@ -67,7 +67,7 @@ export function withinShare(
         timers.push(tenant.whenReady(resolve), shares.clock.setTimer(waitEnd - shares.clock.now(), resolve));
       });
       for (const timer of timers) timer.cancel();
-      if (incoming.socket.destroyed) throw gone();
+      if (incoming.socket.destroyed) throw clientAborted();
     }
     if (context.req.method === 'PUT' && gateway.isShortOfMemory)
       throw gateway.errorOf({ refused: 'memory', isLimited: true });

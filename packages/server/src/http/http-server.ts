@@ -16,12 +16,12 @@ import { processClock } from '../shares/process-clock.ts';
 import { Shares } from '../shares/shares.ts';
 import { DescriptorReserve } from '../sockets/descriptor-reserve.ts';
 import { TlsAcceptor } from '../sockets/tls-acceptor.ts';
-import { routesOf } from './app.ts';
+import { createApp } from './app.ts';
 import { ClientUpgrades, UpgradableRequest } from './client-upgrades.ts';
 import { ConnectionLimit } from './connection-limit.ts';
-import { rawAnswer } from './raw-response.ts';
+import { rawErrorResponse } from './raw-response.ts';
 import { malformed, refuseMalformed } from './refuse-malformed.ts';
-import { LastAnswers, oneAtATime } from './request-queue.ts';
+import { ResponseDrain, serializeRequests } from './request-queue.ts';
 
 /** The limits of the HTTP server. */
 export interface HttpLimits {
@@ -57,7 +57,7 @@ const LEAVING_MS = 100;
 /** The HTTP server of a node: keys and values, health and status, the admin API and the dashboard. */
 export class HttpServer {
   readonly #server: Server;
-  readonly #answers = new LastAnswers();
+  readonly #responses = new ResponseDrain();
   #closed: Promise<void> | null = null;
   readonly #tlsAcceptor: TlsAcceptor | null;
   readonly #connections: ConnectionLimit;
@@ -76,7 +76,7 @@ export class HttpServer {
       maxConnections,
       ticketSharePercent: served.ticketSharePercent,
     });
-    const app = routesOf(service, logger, served, access, shares);
+    const app = createApp(service, logger, served, access, shares);
     const listener = getRequestListener(app.fetch, { overrideGlobalObjects: false, errorHandler: malformed });
     const options = {
       IncomingMessage: UpgradableRequest,
@@ -88,8 +88,8 @@ export class HttpServer {
       // The listener rejects a request without a Host header itself, with an error code.
       requireHostHeader: false,
     };
-    const serve = oneAtATime((request, response) => {
-      if (this.#answers.begins(response)) void listener(request, response);
+    const serve = serializeRequests((request, response) => {
+      if (this.#responses.begins(response)) void listener(request, response);
     });
     this.#server = createServer(options, (request, response) => {
       if (connectionLimit.hasRefused(request.socket)) return;
@@ -127,17 +127,17 @@ export class HttpServer {
 
   /**
    * Stops gracefully. Each connection closes after its current or next response. After a short delay, the server stops accepting and
-   * closes idle connections. Resolves when all have closed, or after `mostMs`.
+   * closes idle connections. Resolves when all have closed, or after `maxMs`.
    */
-  async drain(mostMs: number): Promise<void> {
-    this.#answers.leave();
+  async drain(maxMs: number): Promise<void> {
+    this.#responses.leave();
     this.#clients.drain();
     let late: NodeJS.Timeout | undefined;
     const over = new Promise<void>((resolve) => {
-      late = setTimeout(resolve, mostMs);
+      late = setTimeout(resolve, maxMs);
     });
     // Closing an idle connection can race with a request, whose client would then not know the outcome.
-    if (this.#closed === null && (await this.#isConnected())) await pause(Math.min(LEAVING_MS, mostMs));
+    if (this.#closed === null && (await this.#isConnected())) await pause(Math.min(LEAVING_MS, maxMs));
     this.#closed ??= new Promise<void>((resolve) => this.#server.close(() => resolve()));
     this.#tlsAcceptor?.close();
     await Promise.race([this.#closed, over]);
@@ -181,5 +181,5 @@ function secureServer(server: Server, tls: NodeTls, isRefused: (socket: Socket) 
 function needsTls(): string {
   const message =
     'this port accepts only TLS connections: use an https:// URL, or pass --tls or --tls-ca-file to smalti';
-  return rawAnswer(new HttpError(400, 'TLS_REQUIRED', message, 'not-applied'));
+  return rawErrorResponse(new HttpError(400, 'TLS_REQUIRED', message, 'not-applied'));
 }

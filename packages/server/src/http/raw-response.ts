@@ -2,7 +2,7 @@ import { STATUS_CODES } from 'node:http';
 import { errorBody, type HttpError } from '../requests/http-error.ts';
 
 /** Returns an error response to write directly to a socket, which is closed afterwards. */
-export function rawAnswer(error: HttpError, headers: readonly string[] = []): string {
+export function rawErrorResponse(error: HttpError, headers: readonly string[] = []): string {
   const body = JSON.stringify(errorBody(error));
   const head = [
     `HTTP/1.1 ${error.status} ${STATUS_CODES[error.status]}`,

@@ -1,7 +1,7 @@
 import type { Server } from 'node:http';
 import type { ContentfulStatusCode } from 'hono/utils/http-status';
 import { errorBody, HttpError } from '../requests/http-error.ts';
-import { rawAnswer } from './raw-response.ts';
+import { rawErrorResponse } from './raw-response.ts';
 
 /** The status and message for Node's parser errors, by error code. */
 const REFUSALS: ReadonlyMap<string, readonly [ContentfulStatusCode, string]> = new Map([
@@ -18,7 +18,7 @@ export function refuseMalformed(server: Server): void {
       return;
     }
     const [status, message] = REFUSALS.get(error.code ?? '') ?? [400, 'this is not an HTTP request'];
-    socket.end(rawAnswer(new HttpError(status, 'BAD_REQUEST', message)), () => socket.destroy());
+    socket.end(rawErrorResponse(new HttpError(status, 'BAD_REQUEST', message)), () => socket.destroy());
   });
   server.on('checkExpectation', (_, response) => {
     const error = new HttpError(417, 'BAD_REQUEST', 'only "expect: 100-continue" is supported');

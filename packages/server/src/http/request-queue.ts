@@ -10,12 +10,12 @@ type Listener = (request: IncomingMessage, response: ServerResponse) => void;
  * Runs the pipelined requests of a connection one at a time. Responses are sent in order anyway, and running the requests
  * concurrently would buffer all responses for a client that does not read.
  */
-export function oneAtATime(listener: Listener): Listener {
+export function serializeRequests(listener: Listener): Listener {
   /** The queued requests of each connection that has a request in flight. */
-  const lines = new WeakMap<Socket, (() => void)[]>();
+  const queues = new WeakMap<Socket, (() => void)[]>();
   const next = (socket: Socket): void => {
-    const begin = socket.destroyed ? undefined : lines.get(socket)?.shift();
-    if (begin === undefined) lines.delete(socket);
+    const begin = socket.destroyed ? undefined : queues.get(socket)?.shift();
+    if (begin === undefined) queues.delete(socket);
     else begin();
   };
   return (request, response) => {
@@ -26,11 +26,11 @@ export function oneAtATime(listener: Listener): Listener {
       response.once('close', () => next(socket));
       listener(request, response);
     };
-    const line = lines.get(socket);
-    if (line === undefined) {
-      lines.set(socket, []);
+    const queue = queues.get(socket);
+    if (queue === undefined) {
+      queues.set(socket, []);
       begin();
-    } else if (line.length < MAX_WAITING) line.push(begin);
+    } else if (queue.length < MAX_WAITING) queue.push(begin);
     else socket.destroy();
   };
 }
@@ -39,8 +39,8 @@ export function oneAtATime(listener: Listener): Listener {
  * Closes the connections of a stopping server after their responses in flight, which get `connection: close`. Clients then use a new
  * connection for their next request, and no request is cut off midway.
  */
-export class LastAnswers {
-  readonly #underWay = new Set<ServerResponse>();
+export class ResponseDrain {
+  readonly #inFlight = new Set<ServerResponse>();
   readonly #ending = new WeakSet<Socket>();
   #leaving = false;
 
@@ -50,8 +50,8 @@ export class LastAnswers {
    */
   begins(response: ServerResponse): boolean {
     if (this.#ending.has(response.req.socket)) return false;
-    this.#underWay.add(response);
-    response.once('close', () => this.#underWay.delete(response));
+    this.#inFlight.add(response);
+    response.once('close', () => this.#inFlight.delete(response));
     if (this.#leaving) this.#isLast(response);
     return true;
   }
@@ -59,7 +59,7 @@ export class LastAnswers {
   /** Makes each response from now on the last of its connection. */
   leave(): void {
     this.#leaving = true;
-    for (const response of this.#underWay) this.#isLast(response);
+    for (const response of this.#inFlight) this.#isLast(response);
   }
 
   #isLast(response: ServerResponse): void {

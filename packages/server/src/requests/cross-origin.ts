@@ -15,13 +15,13 @@ const READS: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS']);
  * Ordinary cross-origin writes fail their CORS preflight. A page served through a proxy is not affected, because its host has the
  * proxy's port or is not a valid name.
  */
-export function refusePages(token: string | null): MiddlewareHandler<HttpEnv> {
+export function guardWrites(token: string | null): MiddlewareHandler<HttpEnv> {
   return async (context, next) => {
     const { req, env } = context;
     const [origin, host = ''] = [req.header('origin'), req.header('host')];
     const { socket } = env.incoming;
     const isOwn = origin?.toLowerCase() === `${schemeOf(socket)}://${host.toLowerCase()}`;
-    if (!READS.has(req.method) && isOwn && mayMeanAnything(host, socket) && !hasToken(context, token)) {
+    if (!READS.has(req.method) && isOwn && isRebindable(host, socket) && !hasToken(context, token)) {
       throw new HttpError(
         403,
         'FOREIGN_PAGE',
@@ -34,7 +34,7 @@ export function refusePages(token: string | null): MiddlewareHandler<HttpEnv> {
 }
 
 /** Rejects cross-site browser requests to the dashboard's routes. Other clients send no `sec-fetch-site` header and pass. */
-export const ownPageOnly: MiddlewareHandler<HttpEnv> = async ({ req }, next) => {
+export const sameOriginOnly: MiddlewareHandler<HttpEnv> = async ({ req }, next) => {
   const site = req.header('sec-fetch-site') ?? 'none';
   if (site !== 'same-origin' && site !== 'none') {
     throw new HttpError(
@@ -51,10 +51,10 @@ export const ownPageOnly: MiddlewareHandler<HttpEnv> = async ({ req }, next) => 
  * Protects the listings of keys, jobs and locks against DNS rebinding. Any client of the node may read all keys. A web page can use DNS
  * rebinding to reach a node that has no password, but it does not know the key names. It must not be able to list them.
  */
-export function knownReaderOnly(access: Access, token: string | null): MiddlewareHandler<HttpEnv> {
+export function guardListings(access: Access, token: string | null): MiddlewareHandler<HttpEnv> {
   return async (context, next) => {
     const { socket } = context.env.incoming;
-    const isOpen = access.needsPassword || !mayMeanAnything(context.req.header('host') ?? '', socket);
+    const isOpen = access.needsPassword || !isRebindable(context.req.header('host') ?? '', socket);
     if (isOpen || hasToken(context, token)) return await next();
     throw new HttpError(
       403,
@@ -66,7 +66,7 @@ export function knownReaderOnly(access: Access, token: string | null): Middlewar
 }
 
 /** Returns true if `host` could be rebound: it is a DNS name other than localhost, with this server's port rather than a proxy's. */
-function mayMeanAnything(host: string, socket: Socket): boolean {
+function isRebindable(host: string, socket: Socket): boolean {
   const scheme = schemeOf(socket);
   const url = `${scheme}://${host}`;
   if (!URL.canParse(url)) return false;

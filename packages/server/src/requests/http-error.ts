@@ -79,7 +79,7 @@ export function notReady(outcome: Outcome = 'none'): HttpError {
 }
 
 /** Returns the error for a request that its client aborted before it was complete. */
-export function gone(): HttpError {
+export function clientAborted(): HttpError {
   return new HttpError(400, 'BAD_REQUEST', 'the client aborted the request');
 }
 

@@ -95,7 +95,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
       if (this.#closing) return;
       this.bytesRead += chunk.length;
       this.receivedAt = performance.now();
-      this.state.run.onData();
+      this.state.batcher.onData();
       this.#parser.push(chunk, this.#readsAhead);
       this.#read();
     });
@@ -317,8 +317,8 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
     // Guard against reentry: a request can be answered while it is being started.
     if (this.#reading) return;
     this.#reading = true;
-    const { run } = this.state;
-    run.begin();
+    const { batcher } = this.state;
+    batcher.begin();
     try {
       const switching = this.#switching;
       if (switching !== null && this.#replies.unanswered === 1) {
@@ -339,7 +339,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
       this.#replies.add([]).reply(failure(`ERR Protocol error: ${error.message}`));
     } finally {
       this.#reading = false;
-      run.end(this.#parser.between && this.#replies.unanswered === run.size);
+      batcher.end(this.#parser.between && this.#replies.unanswered === batcher.size);
     }
     if ((this.#stalled() || this.#hasEnough()) && !this.#closing && !this.#readsAhead) this.#socket.pause();
     else if (this.#socket.isPaused()) this.#socket.resume();
@@ -386,7 +386,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
 
   /** While a request blocks or is in a write batch shared with other clients, later requests are buffered but not started. */
   #waits(): boolean {
-    return this.#replies.waits || this.state.run.isShared;
+    return this.#replies.waits || this.state.batcher.isShared;
   }
 
   #hasEnough(): boolean {

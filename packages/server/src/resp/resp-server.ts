@@ -16,7 +16,7 @@ import {
 } from '@smalti/node/internal';
 import { largeCommandBytes } from '@smalti/raft';
 import { DescriptorReserve } from '../sockets/descriptor-reserve.ts';
-import { turnAway } from '../sockets/refuse-connection.ts';
+import { refuseConnection } from '../sockets/refuse-connection.ts';
 import { TlsAcceptor } from '../sockets/tls-acceptor.ts';
 import { WriteBatcher } from './batching/write-batcher.ts';
 import { ClientMemory } from './client-memory.ts';
@@ -24,7 +24,7 @@ import { DEFAULT_RESP_LIMITS, type RespLimits } from './protocol/limits.ts';
 import { failure } from './protocol/reply.ts';
 import { RespConnection } from './resp-connection.ts';
 import { CommandStats } from './state/command-stats.ts';
-import { ConnectionState, type ServerFacts, type Traffic } from './state/connection-state.ts';
+import { ConnectionState, type ServerState, type Traffic } from './state/connection-state.ts';
 import { HttpWarning } from './state/http-warning.ts';
 import { ScriptWindow } from './state/script-window.ts';
 import { Sentinel } from './state/sentinel.ts';
@@ -49,7 +49,7 @@ const NEEDS_TLS = failure(
 const SUMMED = ['commands', 'bytesRead', 'bytesWritten'] as const;
 
 /** The Redis server of a node, for RESP2 and RESP3. */
-export class RespServer implements ServerFacts {
+export class RespServer implements ServerState {
   readonly startedAt = performance.now();
   readonly runId = randomBytes(20).toString('hex');
   readonly clients = new Map<number, ConnectionState>();
@@ -198,15 +198,15 @@ export class RespServer implements ServerFacts {
 
   /**
    * Stops accepting connections, serves the existing ones briefly, and closes each once it has nothing in flight. Resolves when all
-   * have closed, or after `mostMs`.
+   * have closed, or after `maxMs`.
    */
-  async drain(mostMs: number): Promise<void> {
+  async drain(maxMs: number): Promise<void> {
     this.#closed ??= new Promise<void>((resolve) => this.#server.close(() => resolve()));
     for (const each of this.#connections) each.leave();
-    const busy = setTimeout(() => this.#hangUp(), Math.min(LEAVING_MS, mostMs));
+    const busy = setTimeout(() => this.#hangUp(), Math.min(LEAVING_MS, maxMs));
     let late: NodeJS.Timeout | undefined;
     const over = new Promise<void>((resolve) => {
-      late = setTimeout(resolve, mostMs);
+      late = setTimeout(resolve, maxMs);
     });
     await Promise.race([this.#closed, over]);
     clearTimeout(busy);
@@ -234,7 +234,7 @@ export class RespServer implements ServerFacts {
     if (open >= this.#limits.maxConnections || this.#reserve.isTouchedBy(socket, 'redis')) {
       this.#refused++;
       const atOnce = this.#reserve.isTouchedBy(socket, 'refused redis');
-      turnAway(socket, failure('ERR max number of clients reached'), atOnce);
+      refuseConnection(socket, failure('ERR max number of clients reached'), atOnce);
       return;
     }
     if (this.#tlsAcceptor === null) this.serve(socket);
@@ -245,7 +245,7 @@ export class RespServer implements ServerFacts {
   serve(socket: Socket): void {
     if (this.access.keepsOut(socket.remoteAddress)) {
       this.#refused++;
-      turnAway(socket, PROTECTED, false);
+      refuseConnection(socket, PROTECTED, false);
       return;
     }
     const connection = new RespConnection(

@@ -14,7 +14,7 @@ import {
   singleJobPage,
   storedSchedulePage,
 } from '../listings/listings.ts';
-import { knownReaderOnly, ownPageOnly } from '../requests/cross-origin.ts';
+import { guardListings, sameOriginOnly } from '../requests/cross-origin.ts';
 import { checkWeakRead } from '../requests/group-handles.ts';
 import { idsOf, nameOf, notFoundText, stateOf } from '../requests/job-parameters.ts';
 import { binaryParameter, wholeNumber } from '../requests/parameters.ts';
@@ -44,7 +44,7 @@ export function listingRoutes(service: KvService, access: Access, token: string 
     limitations: Limitations,
     read: (context: Context<HttpEnv>, from: PageSource) => Page<Listing> | Promise<Page<Listing>>,
   ): void => {
-    app.get(path, ownPageOnly, knownReaderOnly(access, token), async (context) => {
+    app.get(path, sameOriginOnly, guardListings(access, token), async (context) => {
       await checkWeakRead(context, service);
       const [node, time, { version }] = [service.node.id, calendarTimeOf(service), gatewayOf(service)];
       const notices: string[] = [];

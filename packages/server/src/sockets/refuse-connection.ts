@@ -8,7 +8,7 @@ const READ_MS = 200;
  *
  * @param atOnce is true if the descriptor is needed immediately. A client that has already sent data may then miss the refusal.
  */
-export function turnAway(socket: Socket, words: string, atOnce: boolean): void {
+export function refuseConnection(socket: Socket, words: string, atOnce: boolean): void {
   socket.on('error', () => {});
   if (atOnce) {
     socket.end(words, () => socket.destroy());

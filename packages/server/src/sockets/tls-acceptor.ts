@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { createServer, type Server } from 'node:tls';
 import type { NodeTls } from '@smalti/node/internal';
-import { turnAway } from './refuse-connection.ts';
+import { refuseConnection } from './refuse-connection.ts';
 
 /** The first byte of a TLS handshake. */
 const HANDSHAKE = 0x16;
@@ -86,6 +86,6 @@ export class TlsAcceptor {
 
   #plain(socket: Socket): void {
     if (this.#tls.optional) this.#deps.serve(socket);
-    else turnAway(socket, this.#deps.refusal, false);
+    else refuseConnection(socket, this.#deps.refusal, false);
   }
 }

@@ -7,7 +7,7 @@ import { silentLogger, type TicketGrants } from '@smalti/core';
 import type { KvCommand } from '@smalti/keyspace';
 import { brokerOf, gatewayOf } from '@smalti/node/internal';
 import { afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { routesOf } from '../../src/http/app.ts';
+import { createApp } from '../../src/http/app.ts';
 import { UNKNOWN_JOB_MS } from '../../src/shares/costs.ts';
 import { type ShareLimits, Shares } from '../../src/shares/shares.ts';
 import { Tenant } from '../../src/shares/tenant.ts';
@@ -425,7 +425,7 @@ it.each([
   ['values in flight', (tenant: Tenant) => tenant.add('bodyBytes', 2 ** 24)],
 ])('an HTTP request whose subject has used up its %s is refused after ten seconds', async (_, useUp) => {
   const { shares, endpoint, tenantOf, advance, timers } = sharedEndpoint();
-  const app = routesOf(
+  const app = createApp(
     member,
     silentLogger,
     { maxValueBytes: 1_024, adminToken: null },

@@ -13,7 +13,7 @@ import {
 import { bytes, duration, milliseconds } from '../../src/dashboard/browser/format.ts';
 import { summaryOf } from '../../src/dashboard/browser/health.ts';
 import { eventsOf, latencyOf, Rates } from '../../src/dashboard/browser/history.ts';
-import { elsewhere } from '../../src/dashboard/browser/other-dashboards.ts';
+import { otherDashboards } from '../../src/dashboard/browser/other-dashboards.ts';
 
 const report = (id: string, more: Partial<NodeReport> = {}): NodeReport =>
   ({
@@ -149,13 +149,13 @@ describe('the dashboards of other nodes', () => {
       member('n3', null),
       member('n4'),
     ]);
-    expect(elsewhere(view, own)).toEqual([{ id: 'n2', url: 'http://10.0.0.2:8005/' }]);
-    expect(elsewhere(view, new URL('http://proxy/smalti/'))).toEqual([]);
+    expect(otherDashboards(view, own)).toEqual([{ id: 'n2', url: 'http://10.0.0.2:8005/' }]);
+    expect(otherDashboards(view, new URL('http://proxy/smalti/'))).toEqual([]);
   });
 
   it('are those of the running nodes of smalti start', () => {
     const view = viewOf([leader], { rehearsal: rehearsalOf('runs', 'ended', 'runs') });
-    expect(elsewhere(view, own)).toEqual([{ id: 'n3', url: 'http://127.0.0.1:8003/' }]);
+    expect(otherDashboards(view, own)).toEqual([{ id: 'n3', url: 'http://127.0.0.1:8003/' }]);
   });
 });
 

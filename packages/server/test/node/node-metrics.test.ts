@@ -9,7 +9,7 @@ import {
   workerCountsOf,
 } from '@smalti/node/internal';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { routesOf } from '../../src/http/app.ts';
+import { createApp } from '../../src/http/app.ts';
 import { archiveStatus, FakeGroup, fakeService } from '../support/fake-group.ts';
 
 let group: FakeGroup;
@@ -85,7 +85,7 @@ describe('the metrics of a node', () => {
       archive: { status: archiveStatus() },
       traffic: { redis: counts, http: counts },
     });
-    routesOf(service, silentLogger, { maxValueBytes: 1, adminToken: null });
+    createApp(service, silentLogger, { maxValueBytes: 1, adminToken: null });
     workerCountsOf(group.machine).add('payouts', 1);
     const absent = metrics
       .read()
@@ -182,6 +182,6 @@ describe('the metrics of a node', () => {
     times.report();
     metrics.meter.observeMany?.('group.command_ms', 3, 10);
     metrics.meter.observe('wal.sync_ms', 9);
-    expect(times.report()).toEqual({ looked: 10, halfMs: 3, mostMs: 3 });
+    expect(times.report()).toEqual({ looked: 10, halfMs: 3, maxMs: 3 });
   });
 });

@@ -1,5 +1,6 @@
+import { matchesGlob } from '@smalti/node/internal';
 import { describe, expect, it } from 'vitest';
-import { matchesGlob, matchesKey } from '../../src/resp/arguments/glob.ts';
+import { matchesKey } from '../../src/resp/arguments/glob.ts';
 
 describe('matchesGlob', () => {
   it.each([

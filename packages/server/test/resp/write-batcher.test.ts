@@ -1,6 +1,6 @@
 import { SmaltiError, silentLogger } from '@smalti/core';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { CommandRun } from '../../src/resp/batching/connection-batcher.ts';
+import { ConnectionBatcher } from '../../src/resp/batching/connection-batcher.ts';
 import { WriteBatcher } from '../../src/resp/batching/write-batcher.ts';
 import { DEFAULT_RESP_LIMITS } from '../../src/resp/protocol/limits.ts';
 import { RespServer } from '../../src/resp/resp-server.ts';
@@ -30,7 +30,7 @@ describe('the commands that clients send in one turn', () => {
   });
 
   /** Returns clients that have waited for their replies often enough for their writes to be batched together. */
-  function clients(count: number, limits = DEFAULT_RESP_LIMITS): readonly CommandRun[] {
+  function clients(count: number, limits = DEFAULT_RESP_LIMITS): readonly ConnectionBatcher[] {
     alone = 0;
     const scheduler = { endOfTurn: (work: () => void) => void endOfTurn.push(work), nextTurn: setImmediate };
     const clock = {
@@ -48,7 +48,7 @@ describe('the commands that clients send in one turn', () => {
     const machineVersion = group.machineVersion.inForce;
     const server = { machineVersion, maxCommandBytes: 1_000, connections: count, writeBatcher };
     const runs = Array.from({ length: count }, () => {
-      return new CommandRun(server, (command, answered) => {
+      return new ConnectionBatcher(server, (command, answered) => {
         alone++;
         group.submit(command, (error, executed) => answered(error, executed?.result ?? null));
       });
@@ -61,7 +61,7 @@ describe('the commands that clients send in one turn', () => {
   }
 
   /** Appends to a key, or increments it if the value is a number. */
-  function say(run: CommandRun, value: string, isAll = true): void {
+  function say(run: ConnectionBatcher, value: string, isAll = true): void {
     const command =
       value === '+1'
         ? ({ op: 'incrby', key: 'a', delta: 1 } as const)
@@ -80,7 +80,7 @@ describe('the commands that clients send in one turn', () => {
   }
 
   it('are one entry, in which each has its own result', () => {
-    const [first, second, third] = clients(3) as [CommandRun, CommandRun, CommandRun];
+    const [first, second, third] = clients(3) as [ConnectionBatcher, ConnectionBatcher, ConnectionBatcher];
     say(first, 'x');
     say(second, '+1');
     say(third, 'yz');
@@ -157,7 +157,7 @@ describe('the commands that clients send in one turn', () => {
   });
 
   it('are sent separately for a client with more in flight, until it waits for replies again', () => {
-    const [first, second] = clients(2) as [CommandRun, CommandRun];
+    const [first, second] = clients(2) as [ConnectionBatcher, ConnectionBatcher];
     say(first, 'x', false);
     say(second, 'y');
     second.onData();

@@ -248,6 +248,19 @@ describe('changes through /admin', () => {
     expect(group.asked).toEqual([]);
   });
 
+  it('list all routes for an unknown path', async () => {
+    const { json } = await call('POST', '/admin/nothing');
+    expect(json).toMatchObject({
+      message:
+        'POST /admin/nothing: no such route; use GET and POST /admin/members, DELETE /admin/members/{ids}, ' +
+        'POST /admin/members/{ids}/promote and /demote, POST /admin/voters/{count}, POST /admin/init, ' +
+        'POST /admin/transfer, POST /admin/skip/{index}, POST /admin/checkpoint, ' +
+        'POST /admin/queues/pause, /pause-for, /resume, /drain and /delete, ' +
+        'POST /admin/jobs/retry, /cancel and /delete, POST /admin/schedules/run and /delete, ' +
+        'POST /admin/stored-schedules/run and /delete, or GET /admin/backup',
+    });
+  });
+
   it('report why the group refused, and unknown outcomes', async () => {
     group.failures.push(refused('quorum-at-risk'));
     expect(await call('DELETE', '/admin/members/n2')).toEqual({

@@ -1,5 +1,5 @@
 import type { ClusterView, MemberView, Misfortune } from '@smalti/node/view';
-import { type Question, question } from './confirm-dialog.ts';
+import { openDialog, type Question } from './confirm-dialog.ts';
 import type { Condition } from './health.ts';
 import { type Asked, ask } from './requests.ts';
 
@@ -14,7 +14,7 @@ const CHANGE_MS = 12_000;
 /** The node ends a checkpoint request that makes no progress, so the browser's own timeout is only a last resort. */
 const CHECKPOINT_MS = 3_600_000;
 
-const FAULTS: readonly (readonly [misfortune: Misfortune, label: string, text: string])[] = [
+const FAULTS: readonly (readonly [fault: Misfortune, label: string, text: string])[] = [
   [
     'kill',
     'Kill',
@@ -40,10 +40,10 @@ export function actionsOf(
   if (role === 'voter' && condition === 'follower') actions.push(asks('Make leader', transfer(id)));
   if (view.rehearsal?.nodes.some((node) => node.id === id)) {
     if (condition === 'killed' || condition === 'paused' || condition === 'cut off') {
-      actions.push({ label: 'Heal', act: () => void strike(id, 'heal') });
+      actions.push({ label: 'Heal', act: () => void injectFault(id, 'heal') });
     } else
-      for (const [misfortune, label, text] of FAULTS)
-        actions.push(asks(label, faultQuestion(view, id, misfortune, label, text, left)));
+      for (const [fault, label, text] of FAULTS)
+        actions.push(asks(label, faultQuestion(view, id, fault, label, text, left)));
   }
   if (role !== 'blank' && view.members.length > 1) actions.push(asks('Remove', removal(id)));
   return actions;
@@ -59,28 +59,28 @@ export function clusterActions(view: ClusterView): Action[] {
 }
 
 function asks(label: string, asked: Question): Action {
-  return { label, act: () => question(asked) };
+  return { label, act: () => openDialog(asked) };
 }
 
-function strike(id: string, misfortune: Misfortune): Promise<unknown> {
-  return ask(`page/nodes/${encodeURIComponent(id)}/${misfortune}`, { method: 'POST' });
+function injectFault(id: string, fault: Misfortune): Promise<unknown> {
+  return ask(`page/nodes/${encodeURIComponent(id)}/${fault}`, { method: 'POST' });
 }
 
 function faultQuestion(
   view: ClusterView,
   id: string,
-  misfortune: Misfortune,
+  fault: Misfortune,
   label: string,
   text: string,
   left: () => void,
 ): Question {
-  const leaves = id === view.by && misfortune !== 'cut-off';
+  const leaves = id === view.by && fault !== 'cut-off';
   return {
     title: `${label} ${id}?`,
     text: leaves ? `${text} This node serves the dashboard, which will switch to another node.` : text,
     confirmLabel: `${label} ${id}`,
     act: async () => {
-      await strike(id, misfortune);
+      await injectFault(id, fault);
       if (leaves) left();
     },
   };

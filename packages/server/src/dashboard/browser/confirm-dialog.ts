@@ -30,7 +30,7 @@ dialog.addEventListener('submit', (event) => {
   void answer();
 });
 
-export function question(asked: Question): void {
+export function openDialog(asked: Question): void {
   open = asked;
   setText(byId('question-title'), asked.title);
   setText(byId('question-text'), asked.text);

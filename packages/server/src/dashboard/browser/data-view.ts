@@ -1,7 +1,7 @@
 import type { EntryView, KeyContent, KeyPage, KeySummary } from '@smalti/node/view';
 import type { Action } from './actions.ts';
 import { draftOf, dumpOf, jsonOf, latin1Of, nameOf, percentOf, textOf } from './bytes.ts';
-import { question } from './confirm-dialog.ts';
+import { openDialog } from './confirm-dialog.ts';
 import { button, byId, make, setText } from './dom.ts';
 import { bytes, count, duration } from './format.ts';
 import { showActions } from './node-row.ts';
@@ -174,8 +174,8 @@ function actionsOf({ key, type, value, size, expiresMs, etag }: KeyContent): Act
       await showContent(key);
     },
   };
-  const actions = [{ label: 'Delete', act: () => question(remove) }];
-  return text === null ? actions : [{ label: 'Change', act: () => question(write) }, ...actions];
+  const actions = [{ label: 'Delete', act: () => openDialog(remove) }];
+  return text === null ? actions : [{ label: 'Change', act: () => openDialog(write) }, ...actions];
 }
 
 function named(type: string): string {

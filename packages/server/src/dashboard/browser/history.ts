@@ -21,13 +21,13 @@ export function eventsOf({ members }: ClusterView): EventReport[] {
 
 /** The number of entries committed per second, for each sample of the cluster view. */
 export class Rates {
-  readonly #most: number;
+  readonly #maxSamples: number;
   readonly #rates: number[] = [];
   #last: { readonly time: number; readonly committed: number } | null = null;
 
-  /** @param most the number of samples to keep. */
-  constructor(most: number) {
-    this.#most = most;
+  /** @param maxSamples the number of samples to keep. */
+  constructor(maxSamples: number) {
+    this.#maxSamples = maxSamples;
   }
 
   /** The rates, oldest first. */
@@ -46,7 +46,7 @@ export class Rates {
     this.#last = { time, committed };
     if (last === null) return;
     this.#rates.push(((committed - last.committed) * 1_000) / (time - last.time));
-    if (this.#rates.length > this.#most) this.#rates.shift();
+    if (this.#rates.length > this.#maxSamples) this.#rates.shift();
   }
 }
 

@@ -1,11 +1,11 @@
 import type { ClusterView } from '@smalti/node/view';
 import { clusterActions } from './actions.ts';
-import { question } from './confirm-dialog.ts';
+import { openDialog } from './confirm-dialog.ts';
 import { arrange, byId, make, setText } from './dom.ts';
 import { summaryOf } from './health.ts';
 import { attentionPager, showAttentionFailure } from './list-views.ts';
 import { NodeRow, showActions } from './node-row.ts';
-import { elsewhere, type Place } from './other-dashboards.ts';
+import { otherDashboards, type Place } from './other-dashboards.ts';
 import { showBackups, showCheckpoints, showDistances, showEvents, showPlugins } from './panels.ts';
 import { ask, keepToken, knownToken, takeTokenFromAddress } from './requests.ts';
 import { type Route, route } from './router.ts';
@@ -71,7 +71,7 @@ function showOrigin(seen: ClusterView): void {
   const words = `As seen by ${seen.by}. Smalti ${version}${seen.cluster === null ? '' : `, cluster ${seen.cluster.slice(0, 8)}`}`;
   const machine =
     seen.machine === undefined ? '' : `State machine ${seen.machine.name}, version ${seen.machine.version}. `;
-  const places = elsewhere(seen, location);
+  const places = otherDashboards(seen, location);
   const by = byId('by');
   const shown = JSON.stringify([words, machine, places, knownToken()]);
   if (by.dataset.shown === shown) return;
@@ -92,7 +92,7 @@ function addressOf({ rehearsal }: ClusterView, { url }: Place): string {
 
 /** Navigates to another node's dashboard, because this node was killed or paused. */
 function leave(seen: ClusterView): void {
-  const [place] = elsewhere(seen, location);
+  const [place] = otherDashboards(seen, location);
   if (place !== undefined) location.assign(addressOf(seen, place));
 }
 
@@ -131,7 +131,7 @@ async function watch(): Promise<never> {
       if (failures >= MAX_FAILED_POLLS) notice();
       failures = 0;
     } catch (error) {
-      const links = view === null ? [] : linksTo(view, elsewhere(view, location));
+      const links = view === null ? [] : linksTo(view, otherDashboards(view, location));
       if (++failures >= MAX_FAILED_POLLS)
         notice(`${(error as Error).message} The data shown may be out of date. `, ...links);
     }
@@ -165,7 +165,7 @@ function refresh(): void {
 }
 
 function unlock(): void {
-  question({
+  openDialog({
     title: 'Unlock changes?',
     text: 'Enter the admin token to change the group and its data from this dashboard. smalti start stores it in .smalti/admin.token.',
     confirmLabel: 'Unlock',

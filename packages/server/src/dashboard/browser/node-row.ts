@@ -171,7 +171,7 @@ function factsOf(view: ClusterView, { id, incarnation, report }: MemberView, con
 
 function progressOf(session: CatchUpReport): string {
   const { phase, bytesDone, bytesTotal, partsReused, peers, sources, leftMs, tookMs, outcome } = session;
-  const from = Object.entries(sources).map(([peer, parts]) => `${count(parts)} from ${peer}`);
+  const from = Object.entries(sources).map(([peer, chunks]) => `${count(chunks)} from ${peer}`);
   const had = from.length === 0 ? '' : `: ${list(from)}`;
   if (outcome === 'done') return `caught up in ${duration(tookMs)}${had}`;
   if (outcome !== null) return `${outcome} after ${duration(tookMs)}${had}`;

@@ -12,7 +12,10 @@ export interface Place {
  *
  * @param here the `location` of this page.
  */
-export function elsewhere(view: ClusterView, here: Pick<URL, 'protocol' | 'port' | 'pathname'>): Place[] {
+export function otherDashboards(
+  view: ClusterView,
+  here: Pick<URL, 'protocol' | 'port' | 'pathname'>,
+): Place[] {
   if (view.rehearsal !== null) {
     const running = view.rehearsal.nodes.filter(({ id, state }) => id !== view.by && state === 'runs');
     return running.map(({ id, http }) => ({ id, url: `${here.protocol}//${http}/` }));

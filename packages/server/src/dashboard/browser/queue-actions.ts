@@ -1,7 +1,7 @@
 import type { JobState, JobSummary, JobsChanged, Named, QueueSummary } from '@smalti/node/view';
 import type { Action } from './actions.ts';
 import { shownName } from './bytes.ts';
-import { type Question, question } from './confirm-dialog.ts';
+import { openDialog, type Question } from './confirm-dialog.ts';
 import { counted } from './format.ts';
 import { ask, knownToken } from './requests.ts';
 
@@ -129,5 +129,5 @@ export class QueueActions {
 }
 
 function asking(asked: Question, label = asked.confirmLabel): Action {
-  return { label, act: () => question(asked) };
+  return { label, act: () => openDialog(asked) };
 }

@@ -1,7 +1,5 @@
 import { matchesGlob } from '@smalti/node/internal';
 
-export { matchesGlob };
-
 /** Returns true for `*`, which Redis accepts for every key without running the matcher. */
 export function isEveryKey(pattern: string): boolean {
   return pattern === '*';

@@ -5,18 +5,18 @@ import { toNatural } from './integers.ts';
 const NO_KEYS = 'ERR numkeys should be greater than 0';
 
 /** The arguments of a multi-key pop: the keys, the end to pop from, and the count. */
-export interface Several<Side extends string> {
+export interface MultiKeyPop<Side extends string> {
   readonly keys: readonly string[];
   readonly side: Side;
   readonly count: number;
 }
 
 /** Parses `numkeys key [key …] side [COUNT count]` from index `from`, or returns an error reply. */
-export function parseSeveral<const Side extends string>(
+export function parseMultiKeyPop<const Side extends string>(
   words: readonly string[],
   from: number,
   sides: readonly Side[],
-): Several<Side> | string {
+): MultiKeyPop<Side> | string {
   const number = toNatural(words[from] ?? '', NO_KEYS);
   if (typeof number === 'string') return number;
   if (number === 0) return failure(NO_KEYS);

@@ -12,7 +12,7 @@ const NO_STEPS: Step[] = [];
 const NOBODY: Answered[] = [];
 
 /** A batch of commands that go to the group as one, with the callback of each. */
-export class Steps {
+export class Batch {
   /** An upper bound on the batch's size in the log. */
   bytes = 0;
   #steps: Step[] = NO_STEPS;
@@ -23,9 +23,9 @@ export class Steps {
   }
 
   /** One batch for each command. */
-  get each(): readonly Steps[] {
+  get each(): readonly Batch[] {
     return this.#steps.map((step, at) => {
-      const alone = new Steps();
+      const alone = new Batch();
       alone.add(step, 0, this.#answered[at] as Answered);
       return alone;
     });
@@ -52,7 +52,7 @@ export class Steps {
     this.bytes += bytes;
   }
 
-  addAll(others: Steps): void {
+  addAll(others: Batch): void {
     if (this.size === 0) [this.#steps, this.#answered] = [[], []];
     for (const step of others.#steps) this.#steps.push(step);
     for (const answered of others.#answered) this.#answered.push(answered);

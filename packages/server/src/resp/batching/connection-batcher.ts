@@ -1,5 +1,5 @@
 import { isBatchable, type KvCommand } from '@smalti/keyspace';
-import { type Answered, Steps } from './batch.ts';
+import { type Answered, Batch } from './batch.ts';
 import type { LastSent, WriteBatcher } from './write-batcher.ts';
 
 /** The maximum size of a batch. A larger command is sent alone, because an extra copy of it costs more than a separate log entry. */
@@ -28,26 +28,26 @@ interface Server {
  *
  * A shared batch is not ordered with the connection's other requests, so none of those requests starts until the batch is answered.
  */
-export class CommandRun {
+export class ConnectionBatcher {
   readonly #server: Server;
-  readonly #most: number;
+  readonly #maxBytes: number;
   readonly #send: (command: KvCommand, answered: Answered) => void;
   #gathers = false;
-  #steps = new Steps();
+  #batch = new Batch();
   #isShared = false;
-  readonly #lastShared: LastSent = { stretch: null };
+  readonly #lastShared: LastSent = { window: null };
   /** How many more times the client must wait for its replies before its batches are merged with those of other clients. */
   #toWait = MIN_UNPIPELINED_WAITS;
 
   constructor(server: Server, send: (command: KvCommand, answered: Answered) => void) {
     this.#server = server;
-    this.#most = Math.min(MAX_BATCH_BYTES, server.maxCommandBytes);
+    this.#maxBytes = Math.min(MAX_BATCH_BYTES, server.maxCommandBytes);
     this.#send = send;
   }
 
   /** The number of commands in the current batch. */
   get size(): number {
-    return this.#steps.size;
+    return this.#batch.size;
   }
 
   /** True while a batch shared with other clients is in flight. No other request of the connection may start then. */
@@ -80,9 +80,9 @@ export class CommandRun {
     if (!this.#gathers || !isBatchable(command)) return false;
     let bytes = STEP_BYTES + (command.limits === undefined ? 0 : LIMITS_BYTES);
     for (const word of words) bytes += WORD_BYTES + word.length;
-    if (this.#steps.bytes + bytes > this.#most) this.flush();
-    if (bytes > this.#most) return false;
-    this.#steps.add(command, bytes, answered);
+    if (this.#batch.bytes + bytes > this.#maxBytes) this.flush();
+    if (bytes > this.#maxBytes) return false;
+    this.#batch.add(command, bytes, answered);
     return true;
   }
 
@@ -91,15 +91,15 @@ export class CommandRun {
     if (this.size > 0) this.#sendAlone(this.#taken());
   }
 
-  #taken(): Steps {
-    const steps = this.#steps;
-    this.#steps = new Steps();
-    return steps;
+  #taken(): Batch {
+    const batch = this.#batch;
+    this.#batch = new Batch();
+    return batch;
   }
 
-  #sendAlone(steps: Steps): void {
-    const isOne = steps.size === 1 || this.#server.machineVersion >= TRANSACTIONS_SINCE;
-    for (const each of isOne ? [steps] : steps.each) {
+  #sendAlone(batch: Batch): void {
+    const isOne = batch.size === 1 || this.#server.machineVersion >= TRANSACTIONS_SINCE;
+    for (const each of isOne ? [batch] : batch.each) {
       this.#send(each.command, (error, result) => each.settle(error, result));
     }
   }
@@ -108,7 +108,7 @@ export class CommandRun {
   #share(): boolean {
     const { machineVersion, connections, writeBatcher } = this.#server;
     // With only one client, a shared batch would wait for the end of the event loop turn without any benefit.
-    if (machineVersion < TRANSACTIONS_SINCE || connections < 2 || !writeBatcher.canTake(this.#steps.bytes))
+    if (machineVersion < TRANSACTIONS_SINCE || connections < 2 || !writeBatcher.canTake(this.#batch.bytes))
       return false;
     this.#isShared = true;
     writeBatcher.add(this.#taken(), this.#lastShared, (refused) => {

@@ -2,17 +2,17 @@ import { type Clock, type Scheduler, SmaltiError, type Timer } from '@smalti/cor
 import type { KvHandle, KvService } from '@smalti/node/internal';
 import { NodeScheduler, nodeClock } from '@smalti/platform-node';
 import type { RespLimits } from '../protocol/limits.ts';
-import { Steps } from './batch.ts';
+import { Batch } from './batch.ts';
 
 /**
  * Called before results are delivered. If the batch could not be encoded, the callback receives this client's commands, to be resent
  * separately.
  */
-type Over = (refused: Steps | null) => void;
+type OnSettled = (refused: Batch | null) => void;
 
-interface Run {
-  readonly steps: Steps;
-  readonly over: Over;
+interface ClientBatch {
+  readonly batch: Batch;
+  readonly onSettled: OnSettled;
 }
 
 /** The maximum size of a batch, because applying one blocks everything else. */
@@ -39,7 +39,7 @@ const APART_MS = 2;
 const MIN_WAIT_MS = 0.3;
 
 /** The length of a time window, in milliseconds. A client is active during the window of its last request and the next one. */
-const LATELY_MS = 8;
+const WINDOW_MS = 8;
 
 /**
  * Group commit across connections. The commands that arrive in one turn of the event loop, or while many others are in flight, go to the
@@ -51,13 +51,13 @@ export class WriteBatcher {
   readonly #clock: Pick<Clock, 'now' | 'setTimer'>;
   readonly #limits: Pick<RespLimits, 'maxOutstanding' | 'maxOutstandingBytes' | 'maxBulkBytes'>;
   #handle: KvHandle | null = null;
-  #runs: Run[] = [];
+  #batches: ClientBatch[] = [];
   #bytes = 0;
   /** The number and bytes of batches in flight. */
   #calls = 0;
   #callBytes = 0;
   /** The number of connections with commands in the batches in flight. */
-  #underWay = 0;
+  #clientsInFlight = 0;
   /** The timer that ends the wait for more commands, and its deadline. */
   #gathering: Timer | null = null;
   #gathersUntil = 0;
@@ -92,12 +92,12 @@ export class WriteBatcher {
   }
 
   /** Adds a client's commands. Call it right after {@link canTake} has returned true. */
-  add(steps: Steps, client: LastSent, over: Over): void {
-    if (this.#bytes + steps.bytes > Math.min(MAX_BATCH_BYTES, this.#limits.maxBulkBytes)) this.#flush();
+  add(batch: Batch, client: LastSent, onSettled: OnSettled): void {
+    if (this.#bytes + batch.bytes > Math.min(MAX_BATCH_BYTES, this.#limits.maxBulkBytes)) this.#flush();
     this.#scheduleCheck();
     this.#clients.markActive(client);
-    this.#runs.push({ steps, over });
-    this.#bytes += steps.bytes;
+    this.#batches.push({ batch, onSettled });
+    this.#bytes += batch.bytes;
   }
 
   /** Sends the pending batch and closes the handle, after the last connection has closed. Commands in flight continue. */
@@ -118,7 +118,7 @@ export class WriteBatcher {
   }
 
   #goOrGather(): void {
-    if (this.#runs.length === 0) return;
+    if (this.#batches.length === 0) return;
     const until = this.#gatherUntil();
     const waitMs = until - this.#now;
     if (waitMs < MIN_WAIT_MS) {
@@ -132,33 +132,33 @@ export class WriteBatcher {
 
   /** Returns the time until which the batch waits, which is in the past if it should be sent now. */
   #gatherUntil(): number {
-    if (this.#underWay >= MIN_WAITING_CLIENTS)
+    if (this.#clientsInFlight >= MIN_WAITING_CLIENTS)
       return this.#gathering === null ? this.#now + GATHER_MS : this.#gathersUntil;
-    const others = this.#clients.count - this.#underWay - this.#runs.length;
+    const others = this.#clients.count - this.#clientsInFlight - this.#batches.length;
     return others >= (this.#gathering === null ? OTHERS : 1) ? this.#lastAt + APART_MS : 0;
   }
 
   #flush(): void {
     this.#gathering?.cancel();
     this.#gathering = null;
-    const [runs, bytes] = [this.#runs, this.#bytes];
-    if (runs.length === 0) return;
-    this.#runs = [];
+    const [batches, bytes] = [this.#batches, this.#bytes];
+    if (batches.length === 0) return;
+    this.#batches = [];
     this.#bytes = 0;
     this.#calls += 1;
     this.#callBytes += bytes;
-    this.#underWay += runs.length;
+    this.#clientsInFlight += batches.length;
     this.#lastAt = this.#clock.now();
-    const all = new Steps();
-    for (const { steps } of runs) all.addAll(steps);
+    const all = new Batch();
+    for (const { batch } of batches) all.addAll(batch);
     this.#handle?.submit(all.command, (error, executed) => {
       this.#calls -= 1;
       this.#callBytes -= bytes;
-      this.#underWay -= runs.length;
+      this.#clientsInFlight -= batches.length;
       this.#lastAt = this.#clock.now();
       if (this.#gathering !== null) this.#scheduleCheck();
-      const isRefused = runs.length > 1 && isUnreadable(error);
-      for (const { steps, over } of runs) over(isRefused ? steps : null);
+      const isRefused = batches.length > 1 && isUnreadable(error);
+      for (const { batch, onSettled } of batches) onSettled(isRefused ? batch : null);
       if (!isRefused) all.settle(error, executed === null ? null : executed.result);
     });
   }
@@ -171,12 +171,12 @@ function isUnreadable(error: unknown): boolean {
 
 /** The time window of a client's last request, or null before its first. */
 export interface LastSent {
-  stretch: number | null;
+  window: number | null;
 }
 
 /** Counts the clients that have sent a request recently, and are likely to send another soon. */
 class ActiveClients {
-  #stretch = 0;
+  #window = 0;
   /** The numbers of clients whose last request was in the current window, and in the previous one. */
   #now = 0;
   #before = 0;
@@ -187,17 +187,17 @@ class ActiveClients {
 
   /** Advances to `now`, in milliseconds. One call per turn of the event loop is enough. */
   timeIs(now: number): void {
-    const stretch = Math.floor(now / LATELY_MS);
-    if (stretch === this.#stretch) return;
-    this.#before = stretch === this.#stretch + 1 ? this.#now : 0;
+    const window = Math.floor(now / WINDOW_MS);
+    if (window === this.#window) return;
+    this.#before = window === this.#window + 1 ? this.#now : 0;
     this.#now = 0;
-    this.#stretch = stretch;
+    this.#window = window;
   }
 
   markActive(client: LastSent): void {
-    if (client.stretch === this.#stretch) return;
-    if (client.stretch === this.#stretch - 1) this.#before--;
+    if (client.window === this.#window) return;
+    if (client.window === this.#window - 1) this.#before--;
     this.#now++;
-    client.stretch = this.#stretch;
+    client.window = this.#window;
   }
 }

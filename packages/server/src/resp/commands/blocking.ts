@@ -1,8 +1,8 @@
 import type { KvResult } from '@smalti/keyspace';
 import { SYNTAX } from '../arguments/arguments.ts';
-import { parseSeveral } from '../arguments/multi-key-pop.ts';
+import { parseMultiKeyPop } from '../arguments/multi-key-pop.ts';
 import { parseScore } from '../arguments/scores.ts';
-import { type Taking, take } from '../execution/blocking-pop.ts';
+import { type BlockingPop, take } from '../execution/blocking-pop.ts';
 import type { Refill } from '../execution/undo-pop.ts';
 import { array, bulk, double, failure, nil, nullArray } from '../protocol/reply.ts';
 import { type Call, type Render, type RespCommand, word } from '../state/command.ts';
@@ -47,7 +47,7 @@ export const blockingCommands: readonly RespCommand[] = [
     run(call) {
       const timeout = parseTimeout(word(call, 1));
       if (typeof timeout === 'string') return timeout;
-      const asked = parseSeveral(call.words, 2, ['left', 'right']);
+      const asked = parseMultiKeyPop(call.words, 2, ['left', 'right']);
       if (typeof asked === 'string') return asked;
       const { keys, side, count } = asked;
       return take(call, elements(keys, side, count, takenWithKey(call)), timeout);
@@ -102,7 +102,7 @@ export const blockingCommands: readonly RespCommand[] = [
     run(call) {
       const timeout = parseTimeout(word(call, 1));
       if (typeof timeout === 'string') return timeout;
-      const asked = parseSeveral(call.words, 2, ['min', 'max']);
+      const asked = parseMultiKeyPop(call.words, 2, ['min', 'max']);
       if (typeof asked === 'string') return asked;
       const { keys, side, count } = asked;
       return take(call, members(keys, side, count, membersWithKey(call)), timeout);
@@ -128,7 +128,7 @@ function popElement(call: Call, side: Side): string | null {
   );
 }
 
-function elements(keys: readonly string[], side: Side, count: number, render: Render): Taking {
+function elements(keys: readonly string[], side: Side, count: number, render: Render): BlockingPop {
   return {
     command: { op: 'pop', keys, side, count },
     render,
@@ -145,7 +145,7 @@ function move(call: Call, from: Side, side: Side, end: string): string | null {
   const timeout = parseTimeout(end);
   if (typeof timeout === 'string') return timeout;
   const [, key = '', to = ''] = call.words;
-  const taking: Taking = {
+  const taking: BlockingPop = {
     command: { op: 'lmove', key, to, from, side },
     render: (result, plain) => plain(result),
     nothing: nil,
@@ -170,7 +170,7 @@ function keyAndMember({ connection }: Call): Render {
   };
 }
 
-function members(keys: readonly string[], side: 'min' | 'max', count: number, render: Render): Taking {
+function members(keys: readonly string[], side: 'min' | 'max', count: number, render: Render): BlockingPop {
   return {
     command: { op: 'zpop', keys, side, count },
     render,

@@ -256,7 +256,7 @@ function scan(call: Call): string | null {
   if (typeof options === 'string') return options;
   call.weigh(Math.min(options.count * KEY_BYTES, PAGE_BYTES));
   return readMachine(call, (machine, db) => {
-    const grow = (most: number): boolean => machine.prepareScan(most, db);
+    const grow = (maxItems: number): boolean => machine.prepareScan(maxItems, db);
     return withScanIndex(call, grow, () => page(call, options, db));
   });
 }

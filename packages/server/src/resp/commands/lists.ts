@@ -1,7 +1,7 @@
 import { type KvInteger, parseInteger } from '@smalti/keyspace';
 import { SYNTAX } from '../arguments/arguments.ts';
 import { NOT_AN_INTEGER, toNatural } from '../arguments/integers.ts';
-import { parseSeveral } from '../arguments/multi-key-pop.ts';
+import { parseMultiKeyPop } from '../arguments/multi-key-pop.ts';
 import { ask, askList } from '../execution/reads.ts';
 import { onlyValue, submit } from '../execution/writes.ts';
 import { array, bulk, failure, integer, nil, nullArray } from '../protocol/reply.ts';
@@ -73,7 +73,7 @@ export const listCommands: readonly RespCommand[] = [
     summary: 'Pops elements from the first non-empty list.',
     since: 3,
     run(call) {
-      const asked = parseSeveral(call.words, 1, ['left', 'right']);
+      const asked = parseMultiKeyPop(call.words, 1, ['left', 'right']);
       if (typeof asked === 'string') return asked;
       const { keys, side, count } = asked;
       return submit(call, { op: 'pop', keys, side, count }, takenWithKey(call));

@@ -119,8 +119,8 @@ export function refuseWhileSubscribed({ connection }: Call, name: string): strin
  * @param weight the size in bytes that is charged to the request while it waits. `ALL_BYTES` holds later requests back.
  */
 function afterWrites(call: Call, weight: number | null, run: () => string | null): null {
-  const { run: batch, weakReads } = call.connection;
-  batch.flush();
+  const { batcher, weakReads } = call.connection;
+  batcher.flush();
   if (weight !== null && weakReads.hasOpenWrites) call.weigh(weight);
   weakReads.read(() => {
     const reply = run();

@@ -16,7 +16,7 @@ export function seed(): number {
 }
 
 /** Commands that return random fields and members. */
-export const chanceCommands: readonly RespCommand[] = [
+export const randomMemberCommands: readonly RespCommand[] = [
   {
     ...one,
     name: 'hrandfield',

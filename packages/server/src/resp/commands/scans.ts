@@ -73,7 +73,7 @@ function scan(call: Call, type: Type): string | null {
       if (next === null) scans.close(key);
       return pageOf(next, keys);
     };
-    return withScanIndex(call, (most) => order.grow(most), answer);
+    return withScanIndex(call, (maxItems) => order.grow(maxItems), answer);
   });
 }
 

@@ -1,6 +1,6 @@
 import { SYNTAX } from '../arguments/arguments.ts';
 import { toNatural } from '../arguments/integers.ts';
-import { parseSeveral } from '../arguments/multi-key-pop.ts';
+import { parseMultiKeyPop } from '../arguments/multi-key-pop.ts';
 import { type By, parseRange, parseRangeOptions, type RangeCommand } from '../arguments/ranges.ts';
 import { parseScore } from '../arguments/scores.ts';
 import { NO_FLOAT, parseZadd } from '../arguments/zadd-options.ts';
@@ -141,7 +141,7 @@ export const sortedSetCommands: readonly RespCommand[] = [
     summary: 'Pops members from the first non-empty sorted set.',
     since: 3,
     run(call) {
-      const asked = parseSeveral(call.words, 1, ['min', 'max']);
+      const asked = parseMultiKeyPop(call.words, 1, ['min', 'max']);
       return typeof asked === 'string' ? asked : submit(call, { op: 'zpop', ...asked }, membersWithKey(call));
     },
   },

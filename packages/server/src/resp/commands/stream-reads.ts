@@ -1,7 +1,7 @@
 import type { KvMachine, StreamId } from '@smalti/keyspace';
 import { type Arguments, parsing, reject, toCount } from '../arguments/arguments.ts';
 import { toId } from '../arguments/stream-ids.ts';
-import { MAX_TIMER_MS, type Taking, take } from '../execution/blocking-pop.ts';
+import { type BlockingPop, MAX_TIMER_MS, take } from '../execution/blocking-pop.ts';
 import { askList, listReply, readMachine } from '../execution/reads.ts';
 import { inShape } from '../execution/writes.ts';
 import { failure, nullArray, type Reply } from '../protocol/reply.ts';
@@ -162,7 +162,7 @@ function blockingRead(call: Call, { streams, count }: Read, timeoutMs: number): 
   return refusal;
 }
 
-function delivery(call: Call, { streams, group, consumer, count, noAck }: Read): Taking {
+function delivery(call: Call, { streams, group, consumer, count, noAck }: Read): BlockingPop {
   const { db } = call.connection;
   return {
     command: { op: 'xreadgroup', group, consumer, streams, count, noAck },

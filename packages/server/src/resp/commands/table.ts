@@ -13,7 +13,7 @@ import { keyspaceCommands } from './keyspace.ts';
 import { listCommands } from './lists.ts';
 import { monitorCommands } from './monitor.ts';
 import { pubsubCommands } from './pubsub.ts';
-import { chanceCommands } from './random-members.ts';
+import { randomMemberCommands } from './random-members.ts';
 import { scanCommands } from './scans.ts';
 import { scriptCommands } from './scripts.ts';
 import { sentinelCommand } from './sentinel.ts';
@@ -43,7 +43,7 @@ export const TABLE: ReadonlyMap<string, RespCommand> = new Map(
     ...setCommands,
     ...sortedSetCommands,
     ...combinedScoreCommands,
-    ...chanceCommands,
+    ...randomMemberCommands,
     ...scanCommands,
     ...blockingCommands,
     ...streamCommands,

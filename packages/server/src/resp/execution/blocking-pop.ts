@@ -8,7 +8,7 @@ import { type Popped, poppedBy, putBack, type Refill, withExpiries } from './und
 import { DISCARDED, inSelected, LOADING, send, submit } from './writes.ts';
 
 /** A blocking command that pops from one of several keys. */
-export interface Taking {
+export interface BlockingPop {
   /** The command that pops from the first non-empty key. */
   readonly command: KvCommand;
   /** Renders the popped result. */
@@ -34,7 +34,7 @@ export const MAX_TIMER_MS = 2 ** 31 - 1;
  * Pops, blocking for up to `timeoutMs` (0 means no limit) while all keys are empty. The command does not block if `timeoutMs` is null,
  * if it is inside a transaction, if it has a sequence number in a client session, or if it reads pending entries.
  */
-export function take(call: Call, taking: Taking, timeoutMs: number | null): string | null {
+export function take(call: Call, taking: BlockingPop, timeoutMs: number | null): string | null {
   const { command } = taking;
   if (timeoutMs !== null && call.collect === undefined && call.number === undefined && !readsPending(command))
     return call.connection.isServed ? new Waiter(call, taking).start(timeoutMs) : LOADING;
@@ -46,7 +46,7 @@ export function take(call: Call, taking: Taking, timeoutMs: number | null): stri
 /** A client in a blocking command. It keeps its position in the wait queues from its arrival until its reply. */
 class Waiter {
   readonly #call: Call;
-  readonly #taking: Taking;
+  readonly #taking: BlockingPop;
   readonly #command: KvCommand;
   readonly #queues: WaitQueues;
   readonly #position: Position;
@@ -60,7 +60,7 @@ class Waiter {
   /** The time on the monotonic clock from which the client cannot be expected to read its reply. */
   #goneAt = Number.POSITIVE_INFINITY;
 
-  constructor(call: Call, taking: Taking) {
+  constructor(call: Call, taking: BlockingPop) {
     this.#call = call;
     this.#taking = taking;
     this.#receivedAt = call.connection.link.receivedAt;

@@ -14,9 +14,13 @@ export const CALL_AGAIN = 'CALLAGAIN the command has not finished';
  * Builds a scan index, and then answers with `page`. If the index is still incomplete after a while, the page is empty and has the same
  * position, which Redis allows: only the cursor 0 ends an iteration. The next call continues the index, also in another script.
  *
- * @param grow indexes up to `most` more keys or members, and returns true once the index is complete.
+ * @param grow indexes up to `maxItems` more keys or members, and returns true once the index is complete.
  */
-export function withScanIndex(call: Call, grow: (most: number) => boolean, page: () => Reply): Reply | null {
+export function withScanIndex(
+  call: Call,
+  grow: (maxItems: number) => boolean,
+  page: () => Reply,
+): Reply | null {
   const { script } = call;
   if (grow(script === undefined ? STEP_SIZE : SCRIPT_STEP_SIZE)) return page();
   if (script === undefined) {

@@ -56,7 +56,7 @@ export function send(call: Call, command: KvCommand, render: Render): null | str
       answer(call, failure(`ERR ${result.message}`));
     else answer(call, result === null ? errorReply(error, numbered) : render(result, rendererOf(call)));
   };
-  if (numbered || !connection.run.take(verdict.command, call.words, answered))
+  if (numbered || !connection.batcher.take(verdict.command, call.words, answered))
     connection.submit(verdict.command, answered, call.number);
   return null;
 }

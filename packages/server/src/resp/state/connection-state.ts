@@ -3,7 +3,7 @@ import type { KvCommand } from '@smalti/keyspace';
 import type { Access, Gateway, KvHandle, KvService, TopicBroker } from '@smalti/node/internal';
 import type { CommandOptions } from '@smalti/raft';
 import type { Answered } from '../batching/batch.ts';
-import { CommandRun } from '../batching/connection-batcher.ts';
+import { ConnectionBatcher } from '../batching/connection-batcher.ts';
 import type { WriteBatcher } from '../batching/write-batcher.ts';
 import type { Protocol } from '../protocol/reply.ts';
 import type { ClientLink } from './client-link.ts';
@@ -38,7 +38,7 @@ export class ConnectionState {
   libraryName = '';
   libraryVersion = '';
   readonly service: KvService;
-  readonly server: ServerFacts;
+  readonly server: ServerState;
   protocol: Protocol = 2;
   /** The database that `SELECT` chose. A command must read it before the connection's next request starts. */
   db = 0;
@@ -49,8 +49,8 @@ export class ConnectionState {
   /** The mode from `CLIENT REPLY`, for the next request. */
   replyMode: 'on' | 'off' | 'skip' = 'on';
   readonly weakReads = new WeakReads();
-  /** The batch of commands that were received together. */
-  readonly run: CommandRun;
+  /** Batches the commands that were received together. */
+  readonly batcher: ConnectionBatcher;
   transaction: Transaction;
   /** Null until the client first subscribes. */
   subscriptions: Subscriptions | null = null;
@@ -76,7 +76,7 @@ export class ConnectionState {
     socket: Pick<Socket, 'remoteAddress' | 'remotePort'>,
     link: ClientLink,
     service: KvService,
-    server: ServerFacts,
+    server: ServerState,
   ) {
     this.id = id;
     this.client = socket.remoteAddress ?? '';
@@ -86,7 +86,7 @@ export class ConnectionState {
     this.server = server;
     this.authenticated = !server.access.needsPassword;
     this.transaction = new Transaction(server);
-    this.run = new CommandRun(server, (command, answered) => this.submit(command, answered));
+    this.batcher = new ConnectionBatcher(server, (command, answered) => this.submit(command, answered));
   }
 
   get isSubscribed(): boolean {
@@ -116,7 +116,7 @@ export class ConnectionState {
 
   /** The handle that orders this connection's commands, or null while there is no group. Reading it sends the pending batch first. */
   get handle(): KvHandle | null {
-    this.run.flush();
+    this.batcher.flush();
     return this.isServed ? this.#handle : null;
   }
 
@@ -228,7 +228,7 @@ export interface Traffic {
 }
 
 /** The server's statistics, limits and services that all connections share. */
-export interface ServerFacts {
+export interface ServerState {
   readonly startedAt: number;
   readonly connections: number;
   /** The open connections, by their ids. */

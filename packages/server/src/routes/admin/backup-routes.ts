@@ -42,7 +42,7 @@ async function sendBackup(
   const timeoutMs = timeoutOf(context, MAX_TAKE_MS, STALL_MS);
   const quorumWaitMs = fresh === true ? timeoutMs : Math.min(timeoutMs, QUORUM_WAIT_MS);
   const quorumTimeoutMs = timeoutOf(context, MAX_TAKE_MS, quorumWaitMs, 'quorumTimeout');
-  if (checkpoints === null) throw none(service);
+  if (checkpoints === null) throw noCheckpoints(service);
   const { signal } = context.req.raw;
   const newest = (): Manifest | undefined => checkpoints.store.manifests().findLast(({ agreed }) => agreed);
   let stale = fresh === false;
@@ -80,7 +80,7 @@ async function sendBackup(
   context.header('smalti-term', String(manifest.anchor.term));
   context.header('smalti-bytes', String(manifest.bytes));
   return context.body(
-    archive(checkpoints, manifest, (error) => {
+    streamBackupFile(checkpoints, manifest, (error) => {
       logger.error('a backup was interrupted', { index: manifest.anchor.index, error });
       // The headers are already sent, so breaking the connection is the only way to signal that the backup is incomplete.
       context.env.outgoing.destroy();
@@ -108,13 +108,13 @@ export async function takeCheckpoint(
   service: NodeService,
 ): Promise<{ readonly marker: number; readonly bytes: number } | null> {
   const { checkpoints } = service;
-  if (checkpoints === null) throw none(service);
+  if (checkpoints === null) throw noCheckpoints(service);
   await checkpoints.take({ timeoutMs: timeoutOf(context, MAX_TAKE_MS) });
   const newest = checkpoints.store.manifests().findLast(({ agreed }) => agreed);
   return newest === undefined ? null : { marker: newest.anchor.index, bytes: newest.bytes };
 }
 
-function none(service: NodeService): HttpError {
+function noCheckpoints(service: NodeService): HttpError {
   if (service.group === null) return notReady();
   if (!isSnapshotStateMachine(service.machine)) {
     const text = `the state machine ${service.machine.descriptor.name} has no snapshots, which checkpoints and backups need: implement SnapshotStateMachine, or use defineMachine`;
@@ -128,7 +128,7 @@ function none(service: NodeService): HttpError {
 }
 
 /** Streams the backup file with backpressure. A lease keeps the checkpoint's chunks on disk until the stream ends, fails or is cancelled. */
-function archive(
+function streamBackupFile(
   checkpoints: KvCheckpoints,
   manifest: Manifest,
   failed: (error: unknown) => void,

@@ -2,7 +2,7 @@ import { memberKey, type PeerId, type SmaltiError } from '@smalti/core';
 import { type AnyGroup, byName, membersAsLed, type NodeService } from '@smalti/node/internal';
 import type { ChangeOptions, GroupStatus, MemberChange } from '@smalti/raft';
 import type { Context } from 'hono';
-import { askerOf } from '../../requests/admin-token.ts';
+import { callerOf } from '../../requests/admin-token.ts';
 import { HttpError, notReady } from '../../requests/http-error.ts';
 import { flagOf, timeoutOf, wholeNumber } from '../../requests/parameters.ts';
 import type { HttpEnv } from '../../requests/raw-path.ts';
@@ -83,7 +83,7 @@ export const CLUSTER_ROUTES: readonly AdminRoute[] = [
     async handle(context, service) {
       const group = groupOf(service);
       const count = wholeNumber('count', context.req.param('count') ?? '', MAX_NODES, 'the number of voters');
-      await group.members.setVoters(count, { timeoutMs: timeoutOf(context), by: askerOf(context) });
+      await group.members.setVoters(count, { timeoutMs: timeoutOf(context), by: callerOf(context) });
       return context.json({ ...(await membersView(group)), targetVoters: count });
     },
   },
@@ -99,7 +99,7 @@ export const CLUSTER_ROUTES: readonly AdminRoute[] = [
       const checked = created
         ? service.earlierBackups?.warningWithin(Math.min(ARCHIVE_CHECK_MS, timeoutMs))
         : null;
-      await group.members.init({ timeoutMs, by: askerOf(context) });
+      await group.members.init({ timeoutMs, by: callerOf(context) });
       const warning = await checked;
       return context.json({ ...(await membersView(group)), created, ...(warning ? { warning } : {}) });
     },
@@ -113,7 +113,7 @@ export const CLUSTER_ROUTES: readonly AdminRoute[] = [
       const to = context.req.query('to');
       const timeoutMs = timeoutOf(context);
       const before = group.status().leader;
-      await group.members.transfer(to, { timeoutMs, by: askerOf(context) });
+      await group.members.transfer(to, { timeoutMs, by: callerOf(context) });
       await waitForLeader(group, to ?? null, before, timeoutMs);
       return sendMembers(context, group);
     },
@@ -125,7 +125,7 @@ export const CLUSTER_ROUTES: readonly AdminRoute[] = [
     async handle(context, service) {
       const group = groupOf(service);
       const { index, reason } = await readSkip(context);
-      const options = { reason, timeoutMs: timeoutOf(context), by: askerOf(context) };
+      const options = { reason, timeoutMs: timeoutOf(context), by: callerOf(context) };
       const { entry, at, by } = await group.skip(index, options);
       return context.json({
         ...(await membersView(group)),
@@ -161,7 +161,7 @@ async function change(
   const options: ChangeOptions = {
     force: flagOf(context, 'force'),
     timeoutMs: timeoutOf(context),
-    by: askerOf(context),
+    by: callerOf(context),
   };
   await group.members.change(changes, options);
   return sendMembers(context, group);

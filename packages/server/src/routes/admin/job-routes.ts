@@ -12,7 +12,7 @@ import {
 import type { JobsChanged } from '@smalti/node/view';
 import type { Context } from 'hono';
 import { queueView } from '../../listings/listings.ts';
-import { askerOf } from '../../requests/admin-token.ts';
+import { callerOf } from '../../requests/admin-token.ts';
 import { handleOf, openGroup } from '../../requests/group-handles.ts';
 import { badRequest, HttpError, toHttpError } from '../../requests/http-error.ts';
 import { idsOf, nameOf, notFoundText, pauseMsOf, stateOf } from '../../requests/job-parameters.ts';
@@ -135,7 +135,7 @@ export const JOB_ROUTES: readonly AdminRoute<KvService>[] = ROWS.map(({ path, an
 async function runAudited(context: Context<HttpEnv>, service: KvService, change: Change): Promise<Response> {
   const timeoutMs = timeoutOf(context);
   const record = (outcome: string): void =>
-    service.recordOrder?.({ order: 'jobs', detail: change.detail(), by: askerOf(context), outcome });
+    service.recordOrder?.({ order: 'jobs', detail: change.detail(), by: callerOf(context), outcome });
   try {
     // Do a linearizable read first, because the change selects its jobs from the local state.
     await handleOf(context, await openGroup(service)).query({ op: 'dbsize' }, 'strong', { timeoutMs });
