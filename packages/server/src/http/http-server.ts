@@ -1,4 +1,4 @@
-import { createServer, type Server } from 'node:http';
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 import { getRequestListener } from '@hono/node-server';
@@ -21,7 +21,7 @@ import { ClientUpgrades, UpgradableRequest } from './client-upgrades.ts';
 import { ConnectionLimit } from './connection-limit.ts';
 import { rawErrorResponse } from './raw-response.ts';
 import { malformed, refuseMalformed } from './refuse-malformed.ts';
-import { ResponseDrain, serializeRequests } from './request-queue.ts';
+import { serializeRequests } from './request-queue.ts';
 
 /** The limits of the HTTP server. */
 export interface HttpLimits {
@@ -182,4 +182,38 @@ function needsTls(): string {
   const message =
     'this port accepts only TLS connections: use an https:// URL, or pass --tls or --tls-ca-file to smalti';
   return rawErrorResponse(new HttpError(400, 'TLS_REQUIRED', message, 'not-applied'));
+}
+
+/**
+ * Closes the connections of a stopping server after their responses in flight, which get `connection: close`. Clients then use a new
+ * connection for their next request, and no request is cut off midway.
+ */
+class ResponseDrain {
+  readonly #inFlight = new Set<ServerResponse>();
+  readonly #ending = new WeakSet<Socket>();
+  #leaving = false;
+
+  /**
+   * Registers a request before it starts. Returns false if an earlier response closes the connection, in which case the request must not
+   * run.
+   */
+  begins(response: ServerResponse): boolean {
+    if (this.#ending.has(response.req.socket)) return false;
+    this.#inFlight.add(response);
+    response.once('close', () => this.#inFlight.delete(response));
+    if (this.#leaving) this.#isLast(response);
+    return true;
+  }
+
+  /** Makes each response from now on the last of its connection. */
+  leave(): void {
+    this.#leaving = true;
+    for (const response of this.#inFlight) this.#isLast(response);
+  }
+
+  #isLast(response: ServerResponse): void {
+    if (response.headersSent) return;
+    response.shouldKeepAlive = false;
+    this.#ending.add(response.req.socket);
+  }
 }

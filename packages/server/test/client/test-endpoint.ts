@@ -22,7 +22,7 @@ export const MAX_COMMAND_BYTES = 64 * 1024;
 export let member: Awaited<ReturnType<typeof open>>;
 const open = () => openMember({ logger: silentLogger });
 
-/** Opens {@link member} for the calling test file. MultiKeyPop files may share this module. */
+/** Opens {@link member} for the calling test file. Several files may share this module. */
 export function useMember(): void {
   beforeAll(async () => {
     member = await open();

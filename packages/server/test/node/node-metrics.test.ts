@@ -182,6 +182,6 @@ describe('the metrics of a node', () => {
     times.report();
     metrics.meter.observeMany?.('group.command_ms', 3, 10);
     metrics.meter.observe('wal.sync_ms', 9);
-    expect(times.report()).toEqual({ looked: 10, halfMs: 3, maxMs: 3 });
+    expect(times.report()).toEqual({ looked: 10, halfMs: 3, mostMs: 3 });
   });
 });

@@ -2,6 +2,7 @@ import { SmaltiError, silentLogger } from '@smalti/core';
 import { ClusterOverview, FOLLOWED } from '@smalti/node/internal';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { HttpServer } from '../../src/http/http-server.ts';
+import { ADMIN_ROUTES } from '../../src/routes/admin/route-table.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 
 const TOKEN = 'the token of the operator';
@@ -246,6 +247,15 @@ describe('changes through /admin', () => {
   ])('refuse invalid requests: %s', async (path, status, code) => {
     expect(await call('DELETE', path)).toMatchObject({ status, json: { code } });
     expect(group.asked).toEqual([]);
+  });
+
+  it('need the token, apart from the list of members', async () => {
+    const open = [];
+    for (const { method, path } of ADMIN_ROUTES) {
+      const { status } = await call(method, path.replace(/\{\w+\}/g, '1'), undefined, null);
+      if (status !== 401) open.push(`${method} ${path}`);
+    }
+    expect(open).toEqual(['GET /admin/members']);
   });
 
   it('list all routes for an unknown path', async () => {

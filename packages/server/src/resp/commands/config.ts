@@ -1,6 +1,6 @@
 import { type KvPlainCommand, normalizeEventFlags } from '@smalti/keyspace';
+import { matchesGlob } from '@smalti/node/internal';
 import { SYNTAX } from '../arguments/arguments.ts';
-import { matchesGlob } from '../arguments/glob.ts';
 import { subcommands } from '../arguments/subcommands.ts';
 import { submit } from '../execution/writes.ts';
 import { bulk, failure, map, OK } from '../protocol/reply.ts';

@@ -19,25 +19,26 @@ export const ADMIN_KEYSPACE_PATHS = new Set(JOB_ROUTES.map(({ path }) => `${patt
 export function adminRoutes(service: NodeService, token: string | null, logger: Logger): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
   const serve = <Service>(routes: readonly AdminRoute<Service>[], served: Service): void => {
-    for (const { method, path, needs, handle } of routes) {
-      app.on(method, patternOf(path), async (context) => {
-        // The token is checked first, so that an unauthorized client does not learn whether its request is valid.
-        if (needs !== 'password') checkToken(context, token);
-        return await handle(context, served, logger);
-      });
-    }
+    for (const { method, path, handle } of routes)
+      app.on(method, patternOf(path), (context) => handle(context, served, logger));
   };
-  serve([...CLUSTER_ROUTES, BACKUP_ROUTE], service);
+  const readable = CLUSTER_ROUTES.filter(({ needs }) => needs === 'password');
+  serve(readable, service);
+  // The token is checked first, so that an unauthorized client does not learn whether its request is valid.
+  app.use('/admin/*', async (context, next) => {
+    checkToken(context, token);
+    await next();
+  });
+  serve([...CLUSTER_ROUTES.filter((route) => !readable.includes(route)), BACKUP_ROUTE], service);
   if (usesKeyspace(service)) serve(JOB_ROUTES, service);
   app.all('/admin/*', (context) => {
-    checkToken(context, token);
     const { method, path } = context.req;
     throw new HttpError(404, 'NOT_FOUND', `${method} ${path}: no such route; use ${listRoutes()}`);
   });
   return app;
 }
 
-/** Lists the routes, and names a parent path only once: `POST /admin/schedules/run and /delete`. */
+/** Lists the routes, and names a parent path only once and its deletion last: `POST /admin/schedules/run and /delete`. */
 function listRoutes(): string {
   const groups = new Map<string, string[]>();
   for (const path of new Set(ADMIN_ROUTES.map((route) => route.path))) {
