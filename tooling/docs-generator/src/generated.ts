@@ -39,7 +39,7 @@ export const GENERATED: Readonly<Record<string, () => string>> = {
   'member-refusals': () => wordsOf(`${RAFT}/engine/membership/membership.ts`, 'ChangeRefusalReason', REASON),
   'skip-refusals': () => wordsOf(`${RAFT}/api/errors.ts`, 'SkipRefusal', REASON),
   'status-fields': () => fieldsOf(`${RAFT}/api/status.ts`, 'GroupStatus', FIELD),
-  'node-facts': () => fieldsOf(`${SERVER}/routes/status-routes.ts`, 'NodeFacts', FIELD),
+  'node-facts': () => fieldsOf(`${SERVER}/http-routes/status-routes.ts`, 'NodeFacts', FIELD),
   'member-fields': () => fieldsOf(`${RAFT}/api/status.ts`, 'MemberStatus', FIELD),
   events: () => eventsOf(`${RAFT}/api/events.ts`, 'GroupNews', 'type'),
   'catch-up-events': () => eventsOf(`${RAFT}/api/events.ts`, 'CatchUpNews', 'stage'),

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import type { Context } from 'hono';
-import { isNotModified } from '../requests/preconditions.ts';
-import type { HttpEnv } from '../requests/raw-path.ts';
-import { noSuchPath } from '../routes/route-catalogue.ts';
+import { isNotModified } from '../http-requests/preconditions.ts';
+import type { HttpEnv } from '../http-requests/raw-path.ts';
+import { noSuchPath } from '../http-routes/route-catalogue.ts';
 
 /** A static file of the dashboard. */
 interface StaticFile {

@@ -1,10 +1,10 @@
 import type { SmaltiError } from '@smalti/core';
 import { type Access, Ticket } from '@smalti/node/internal';
 import type { Context, MiddlewareHandler } from 'hono';
-import { isToken } from '../requests/admin-token.ts';
-import { HttpError } from '../requests/http-error.ts';
-import type { HttpEnv } from '../requests/raw-path.ts';
-import { KEY_PATH, keyOf } from '../routes/kv-routes.ts';
+import { isToken } from '../http-requests/admin-token.ts';
+import { HttpError } from '../http-requests/http-error.ts';
+import type { HttpEnv } from '../http-requests/raw-path.ts';
+import { KEY_PATH, keyOf } from '../http-routes/kv-routes.ts';
 
 /** The health checks of orchestrators and load balancers need no password, and expose no data. */
 const HEALTH: ReadonlySet<string> = new Set(['/healthz', '/readyz']);

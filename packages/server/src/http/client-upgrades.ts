@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import type { Logger } from '@smalti/core';
 import type { Access, NodeService } from '@smalti/node/internal';
 import type { ClientEndpoint } from '../client/client-endpoint.ts';
-import { HttpError } from '../requests/http-error.ts';
+import { HttpError } from '../http-requests/http-error.ts';
 import type { Shares } from '../shares/shares.ts';
 import { rawErrorResponse } from './raw-response.ts';
 

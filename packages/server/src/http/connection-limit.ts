@@ -1,6 +1,6 @@
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
-import { HttpError } from '../requests/http-error.ts';
+import { HttpError } from '../http-requests/http-error.ts';
 import type { DescriptorReserve } from '../sockets/descriptor-reserve.ts';
 import { refuseConnection } from '../sockets/refuse-connection.ts';
 import { rawErrorResponse } from './raw-response.ts';

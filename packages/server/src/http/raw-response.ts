@@ -1,5 +1,5 @@
 import { STATUS_CODES } from 'node:http';
-import { errorBody, type HttpError } from '../requests/http-error.ts';
+import { errorBody, type HttpError } from '../http-requests/http-error.ts';
 
 /** Returns an error response to write directly to a socket, which is closed afterwards. */
 export function rawErrorResponse(error: HttpError, headers: readonly string[] = []): string {

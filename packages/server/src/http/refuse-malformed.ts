@@ -1,6 +1,6 @@
 import type { Server } from 'node:http';
 import type { ContentfulStatusCode } from 'hono/utils/http-status';
-import { errorBody, HttpError } from '../requests/http-error.ts';
+import { errorBody, HttpError } from '../http-requests/http-error.ts';
 import { rawErrorResponse } from './raw-response.ts';
 
 /** The status and message for Node's parser errors, by error code. */

@@ -3,10 +3,10 @@ import { refuseWhileSubscribed } from './commands/pubsub.ts';
 import { notePurpose } from './commands/sentinel.ts';
 import { TABLE } from './commands/table.ts';
 import { queue, spoil } from './commands/transactions.ts';
+import { type Call, type ClientCall, word } from './context/command.ts';
 import { NO_AUTH, refusalOf } from './execution/refusals.ts';
 import { unsupportedCommand } from './execution/unsupported.ts';
 import { failure } from './protocol/reply.ts';
-import { type Call, type ClientCall, word } from './state/command.ts';
 
 /**
  * An HTTP request, including its body, would be parsed as inline commands, so a web page could send commands to any node that the

@@ -1,8 +1,8 @@
+import type { ClientCall, RespCommand, StopReason } from './context/command.ts';
+import type { ConnectionState } from './context/connection-state.ts';
 import { endsWhenRefused } from './execution/refusals.ts';
 import { isFailure, nullArray, type Reply, type StreamedReply } from './protocol/reply.ts';
 import { WORD_OVERHEAD } from './protocol/resp-parser.ts';
-import type { ClientCall, RespCommand, StopReason } from './state/command.ts';
-import type { ConnectionState } from './state/connection-state.ts';
 
 /**
  * Once this many bytes are waiting, reads stream their replies. A pipeline then cannot make the server encode much more than this in one

@@ -3,6 +3,9 @@ import type { Logger } from '@smalti/core';
 import { unfinishedReadsOf } from '../shares/unfinished-reads.ts';
 import type { ClientMemory, MemoryHolder } from './client-memory.ts';
 import { changesProtocol } from './commands/connection.ts';
+import type { ClientLink } from './context/client-link.ts';
+import type { ClientCall } from './context/command.ts';
+import { type ConnectionState, joinAddress } from './context/connection-state.ts';
 import { refuseCommand, runCommand } from './dispatch.ts';
 import { scheduleStep } from './execution/time-slices.ts';
 import { LOADING } from './execution/writes.ts';
@@ -11,9 +14,6 @@ import { failure, type StreamedReply } from './protocol/reply.ts';
 import { ProtocolError, RespParser, STRANGER_LIMITS } from './protocol/resp-parser.ts';
 import { ReaderProbe } from './reader-probe.ts';
 import { ReplyQueue, type ReplyQueueOwner } from './reply-queue.ts';
-import type { ClientLink } from './state/client-link.ts';
-import type { ClientCall } from './state/command.ts';
-import { type ConnectionState, joinAddress } from './state/connection-state.ts';
 import type { Flushable, TurnFlusher } from './turn-flusher.ts';
 
 /** The approximate size of one socket write. */

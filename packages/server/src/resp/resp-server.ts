@@ -20,16 +20,16 @@ import { refuseConnection } from '../sockets/refuse-connection.ts';
 import { TlsAcceptor } from '../sockets/tls-acceptor.ts';
 import { WriteBatcher } from './batching/write-batcher.ts';
 import { ClientMemory } from './client-memory.ts';
+import { CommandStats } from './context/command-stats.ts';
+import { ConnectionState, type ServerState, type Traffic } from './context/connection-state.ts';
+import { HttpWarning } from './context/http-warning.ts';
+import { ScriptWindow } from './context/script-window.ts';
+import { Sentinel } from './context/sentinel.ts';
+import { SlowLog } from './context/slow-log.ts';
+import { WaitQueues } from './context/wait-queues.ts';
 import { DEFAULT_RESP_LIMITS, type RespLimits } from './protocol/limits.ts';
 import { failure } from './protocol/reply.ts';
 import { RespConnection } from './resp-connection.ts';
-import { CommandStats } from './state/command-stats.ts';
-import { ConnectionState, type ServerState, type Traffic } from './state/connection-state.ts';
-import { HttpWarning } from './state/http-warning.ts';
-import { ScriptWindow } from './state/script-window.ts';
-import { Sentinel } from './state/sentinel.ts';
-import { SlowLog } from './state/slow-log.ts';
-import { WaitQueues } from './state/wait-queues.ts';
 import { TurnFlusher } from './turn-flusher.ts';
 
 /** How long a stopping server keeps serving a client that is idle or always has requests in flight, in milliseconds. */

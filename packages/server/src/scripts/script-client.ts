@@ -1,12 +1,12 @@
 import type { KvStep, ScriptHost } from '@smalti/keyspace';
 import { TABLE } from '../resp/commands/table.ts';
+import { type Call, fitsArity, type Render, type RespCommand } from '../resp/context/command.ts';
+import type { ConnectionState } from '../resp/context/connection-state.ts';
 import { CALL_AGAIN } from '../resp/execution/scan-index.ts';
 import { unsupportedCommand } from '../resp/execution/unsupported.ts';
 import { rendererOf } from '../resp/execution/writes.ts';
 import { DEFAULT_RESP_LIMITS } from '../resp/protocol/limits.ts';
 import { failure, type Protocol, type StreamedReply } from '../resp/protocol/reply.ts';
-import { type Call, fitsArity, type Render, type RespCommand } from '../resp/state/command.ts';
-import type { ConnectionState } from '../resp/state/connection-state.ts';
 
 const NOT_ALLOWED = failure('ERR This Redis command is not allowed from script');
 

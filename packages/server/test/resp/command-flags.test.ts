@@ -1,7 +1,7 @@
 import { isQueryNumber, type KvCommand, type KvStep, needsMemory, operations } from '@smalti/keyspace';
 import { expect, it } from 'vitest';
 import { TABLE } from '../../src/resp/commands/table.ts';
-import type { Call, RespCommand } from '../../src/resp/state/command.ts';
+import type { Call, RespCommand } from '../../src/resp/context/command.ts';
 
 /** Arguments for the commands that do not accept `1` everywhere. */
 const ARGUMENTS: Readonly<Record<string, string>> = {

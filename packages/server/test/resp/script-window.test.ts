@@ -1,7 +1,7 @@
 import { silentLogger } from '@smalti/core';
 import { expect, it, vi } from 'vitest';
+import { ScriptWindow } from '../../src/resp/context/script-window.ts';
 import { RespServer } from '../../src/resp/resp-server.ts';
-import { ScriptWindow } from '../../src/resp/state/script-window.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 import { RawClient } from '../support/raw-client.ts';
 import { readReplies } from '../support/replies.ts';

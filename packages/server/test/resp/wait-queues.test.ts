@@ -1,7 +1,7 @@
 import { KvMachine } from '@smalti/keyspace';
 import { RemoteWaiters } from '@smalti/node/internal';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { ANNOUNCE_AFTER_MS, MAX_YIELD_MS, WaitQueues } from '../../src/resp/state/wait-queues.ts';
+import { ANNOUNCE_AFTER_MS, MAX_YIELD_MS, WaitQueues } from '../../src/resp/context/wait-queues.ts';
 
 const WANT = { db: 0, key: 'l', type: 'list', group: '', count: 1 } as const;
 

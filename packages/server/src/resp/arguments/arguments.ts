@@ -1,6 +1,6 @@
 import { type KvInteger, parseInteger } from '@smalti/keyspace';
+import type { Call } from '../context/command.ts';
 import { failure } from '../protocol/reply.ts';
-import type { Call } from '../state/command.ts';
 import { NOT_AN_INTEGER } from './integers.ts';
 
 export const SYNTAX = failure('ERR syntax error');

@@ -1,4 +1,4 @@
-import type { RespCommand } from '../state/command.ts';
+import type { RespCommand } from '../context/command.ts';
 
 /** Returns the keys in a request, or null if its arguments are invalid. */
 type KeyFinder = (words: readonly string[]) => readonly string[] | null;

@@ -1,6 +1,6 @@
 import { type KvInteger, parseInteger } from '@smalti/keyspace';
+import type { Render } from '../context/command.ts';
 import { failure } from '../protocol/reply.ts';
-import type { Render } from '../state/command.ts';
 
 export const NOT_AN_INTEGER = failure('ERR value is not an integer or out of range');
 

@@ -1,9 +1,9 @@
 import { type BitAction, type BitField, parseInteger } from '@smalti/keyspace';
 import { type Arguments, parsing, reject } from '../arguments/arguments.ts';
+import type { Call, RespCommand } from '../context/command.ts';
 import { askList } from '../execution/reads.ts';
 import { inShape, submit } from '../execution/writes.ts';
 import { NESTED, ONLY_ELEMENT } from '../protocol/shapes.ts';
-import type { Call, RespCommand } from '../state/command.ts';
 
 const bitmaps = { group: 'bitmap', since: 4, keys: [1, 1, 1] } as const;
 const WRITES_WHOLE = 'The value has at most 64 MiB, and a write copies it.';

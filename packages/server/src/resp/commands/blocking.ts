@@ -2,10 +2,10 @@ import type { KvResult } from '@smalti/keyspace';
 import { SYNTAX } from '../arguments/arguments.ts';
 import { parseMultiKeyPop } from '../arguments/multi-key-pop.ts';
 import { parseScore } from '../arguments/scores.ts';
+import { type Call, type Render, type RespCommand, word } from '../context/command.ts';
 import { type BlockingPop, take } from '../execution/blocking-pop.ts';
 import type { Refill } from '../execution/undo-pop.ts';
 import { array, bulk, double, failure, nil, nullArray } from '../protocol/reply.ts';
-import { type Call, type Render, type RespCommand, word } from '../state/command.ts';
 import { type Side, sideOf, takenWithKey } from './lists.ts';
 import { membersWithKey } from './sorted-sets.ts';
 

@@ -1,8 +1,8 @@
 import { type Arguments, parsing, reject, SYNTAX, toInteger } from '../arguments/arguments.ts';
-import { type Subcommand, subcommands } from '../arguments/subcommands.ts';
+import { type Call, type RespCommand, word } from '../context/command.ts';
+import type { ConnectionState } from '../context/connection-state.ts';
+import { type Subcommand, subcommands } from '../execution/subcommands.ts';
 import { bulk, failure, integer, nil, OK, verbatim } from '../protocol/reply.ts';
-import { type Call, type RespCommand, word } from '../state/command.ts';
-import type { ConnectionState } from '../state/connection-state.ts';
 
 /** The only user. */
 export const USER = 'default';

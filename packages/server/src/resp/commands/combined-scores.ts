@@ -3,11 +3,11 @@ import { SYNTAX } from '../arguments/arguments.ts';
 import { NOT_AN_INTEGER, toNatural } from '../arguments/integers.ts';
 import { parseRangeOptions } from '../arguments/ranges.ts';
 import { parseScore } from '../arguments/scores.ts';
+import { type Call, type RespCommand, word } from '../context/command.ts';
 import { askList } from '../execution/reads.ts';
 import { submit } from '../execution/writes.ts';
 import { failure } from '../protocol/reply.ts';
 import { ARRAY, COUNT, PAIRED_SCORES } from '../protocol/shapes.ts';
-import { type Call, type RespCommand, word } from '../state/command.ts';
 
 const group = { group: 'sorted-set', since: 3 } as const;
 const none = [0, 0, 0] as const;

@@ -1,12 +1,12 @@
 import { type KvPlainCommand, normalizeEventFlags } from '@smalti/keyspace';
 import { matchesGlob } from '@smalti/node/internal';
 import { SYNTAX } from '../arguments/arguments.ts';
-import { subcommands } from '../arguments/subcommands.ts';
+import { ALL_BYTES, type Call, type RespCommand, word } from '../context/command.ts';
+import type { ConnectionState } from '../context/connection-state.ts';
+import { MAX_SLOW_LOG_LENGTH } from '../context/slow-log.ts';
+import { subcommands } from '../execution/subcommands.ts';
 import { submit } from '../execution/writes.ts';
 import { bulk, failure, map, OK } from '../protocol/reply.ts';
-import { ALL_BYTES, type Call, type RespCommand, word } from '../state/command.ts';
-import type { ConnectionState } from '../state/connection-state.ts';
-import { MAX_SLOW_LOG_LENGTH } from '../state/slow-log.ts';
 
 /** A Redis setting. */
 interface Parameter {

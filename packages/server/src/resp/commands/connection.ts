@@ -1,7 +1,7 @@
 import { SYNTAX } from '../arguments/arguments.ts';
+import { type Call, type RespCommand, word, wrongArity } from '../context/command.ts';
+import { REDIS_VERSION } from '../execution/info-text.ts';
 import { array, bulk, failure, integer, map, OK, type Protocol, simple } from '../protocol/reply.ts';
-import { type Call, type RespCommand, word, wrongArity } from '../state/command.ts';
-import { REDIS_VERSION } from '../state/info-text.ts';
 import { BAD_NAME, isName, USER } from './client.ts';
 
 const NO_PASSWORD =

@@ -1,11 +1,11 @@
 import { isDatabase, parseInteger } from '@smalti/keyspace';
 import { SYNTAX } from '../arguments/arguments.ts';
 import { NOT_AN_INTEGER } from '../arguments/integers.ts';
+import { ALL_BYTES, type Call, type RespCommand, word } from '../context/command.ts';
 import { readMachine } from '../execution/reads.ts';
 import { refuseVersion } from '../execution/refusals.ts';
 import { submit } from '../execution/writes.ts';
 import { failure, OK } from '../protocol/reply.ts';
-import { ALL_BYTES, type Call, type RespCommand, word } from '../state/command.ts';
 
 /** The state machine version that added databases 1 to 15. */
 const DATABASES_SINCE = 4;

@@ -7,10 +7,10 @@ import {
   toMilliseconds,
   type Unit,
 } from '../arguments/integers.ts';
+import { type Call, type RespCommand, word } from '../context/command.ts';
 import { ask } from '../execution/reads.ts';
 import { submit } from '../execution/writes.ts';
 import { failure, integer } from '../protocol/reply.ts';
-import { type Call, type RespCommand, word } from '../state/command.ts';
 
 const one = { keys: [1, 1, 1], group: 'generic' } as const;
 const write = ['write', 'fast'];

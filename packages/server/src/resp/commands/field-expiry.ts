@@ -1,10 +1,10 @@
 import { timeOf } from '@smalti/node/internal';
 import { type Arguments, parsing, reject } from '../arguments/arguments.ts';
 import { expiringBy, type Unit } from '../arguments/integers.ts';
+import { type Call, type Render, type RespCommand, word } from '../context/command.ts';
 import { ask } from '../execution/reads.ts';
 import { submit } from '../execution/writes.ts';
 import { array, integer } from '../protocol/reply.ts';
-import { type Call, type Render, type RespCommand, word } from '../state/command.ts';
 
 const one = { keys: [1, 1, 1], group: 'hash', since: 6 } as const;
 const UNITS = [

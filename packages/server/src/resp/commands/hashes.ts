@@ -1,11 +1,11 @@
 import { parseInteger } from '@smalti/keyspace';
 import { NOT_AN_INTEGER } from '../arguments/integers.ts';
 import { decimalIncrement } from '../arguments/scores.ts';
+import { type Call, type RespCommand, word, wrongArity } from '../context/command.ts';
 import { ask, askList, readMachine } from '../execution/reads.ts';
 import { onlyValue, submit } from '../execution/writes.ts';
 import { failure, integer, OK } from '../protocol/reply.ts';
 import { MAP } from '../protocol/shapes.ts';
-import { type Call, type RespCommand, word, wrongArity } from '../state/command.ts';
 
 const one = { keys: [1, 1, 1], group: 'hash', since: 3 } as const;
 

@@ -3,13 +3,13 @@ import { isKeyType, type KvMachine, MAX_DIRECT_STEPS, redisEncodingOf } from '@s
 import { type Arguments, parsing, reject, SYNTAX } from '../arguments/arguments.ts';
 import { isEveryKey, matchesKey } from '../arguments/glob.ts';
 import { cursorOf, pageHead, parseScanOptions, type ScanOptions } from '../arguments/scan-options.ts';
+import { type Call, type RespCommand, unknownSubcommand, word, wrongArity } from '../context/command.ts';
 import { ask, readMachine, streamedList } from '../execution/reads.ts';
 import { refuseVersion } from '../execution/refusals.ts';
 import { withScanIndex } from '../execution/scan-index.ts';
 import { submit } from '../execution/writes.ts';
 import { array, bulk, failure, nil, type Reply, simple } from '../protocol/reply.ts';
 import { ARRAY, COUNT } from '../protocol/shapes.ts';
-import { type Call, type RespCommand, unknownSubcommand, word, wrongArity } from '../state/command.ts';
 import { parseDatabase, SAME_KEY } from './databases.ts';
 
 const none = [0, 0, 0] as const;

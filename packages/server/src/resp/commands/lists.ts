@@ -2,11 +2,11 @@ import { type KvInteger, parseInteger } from '@smalti/keyspace';
 import { SYNTAX } from '../arguments/arguments.ts';
 import { NOT_AN_INTEGER, toNatural } from '../arguments/integers.ts';
 import { parseMultiKeyPop } from '../arguments/multi-key-pop.ts';
+import { type Call, type Render, type RespCommand, word, wrongArity } from '../context/command.ts';
 import { ask, askList } from '../execution/reads.ts';
 import { onlyValue, submit } from '../execution/writes.ts';
 import { array, bulk, failure, integer, nil, nullArray } from '../protocol/reply.ts';
 import { arrayOf, firstOf, type Item } from '../protocol/shapes.ts';
-import { type Call, type Render, type RespCommand, word, wrongArity } from '../state/command.ts';
 
 const one = { keys: [1, 1, 1], group: 'list', since: 3 } as const;
 const two = { keys: [1, 2, 1], group: 'list', since: 3 } as const;

@@ -1,9 +1,9 @@
 import { calendarTimeOf } from '@smalti/node/internal';
-import { subcommands } from '../arguments/subcommands.ts';
+import type { Call, RespCommand } from '../context/command.ts';
+import { redact } from '../context/redact.ts';
+import type { SlowCommand } from '../context/slow-log.ts';
+import { subcommands } from '../execution/subcommands.ts';
 import { array, bulk, failure, integer, OK, simple } from '../protocol/reply.ts';
-import type { Call, RespCommand } from '../state/command.ts';
-import { redact } from '../state/redact.ts';
-import type { SlowCommand } from '../state/slow-log.ts';
 
 /** A line of `MONITOR` shows about this many bytes of a request, so that a large one cannot stall the node. */
 const MAX_SHOWN_BYTES = 16 * 1024;

@@ -6,11 +6,11 @@ import {
   refuseName,
   type SubscriptionKind,
 } from '@smalti/node/internal';
-import { subcommands } from '../arguments/subcommands.ts';
+import { ALL_BYTES, type Call, type RespCommand, word } from '../context/command.ts';
+import { subcommands } from '../execution/subcommands.ts';
 import { LOADING, submit } from '../execution/writes.ts';
 import { errorReply } from '../protocol/error-reply.ts';
 import { array, bulk, failure, integer, nil, push } from '../protocol/reply.ts';
-import { ALL_BYTES, type Call, type RespCommand, word } from '../state/command.ts';
 
 const KINDS = [
   { kind: 'channel', prefix: '', subject: 'channels' },

@@ -2,9 +2,9 @@ import { randomInt } from 'node:crypto';
 import { parseInteger } from '@smalti/keyspace';
 import { SYNTAX } from '../arguments/arguments.ts';
 import { NOT_AN_INTEGER } from '../arguments/integers.ts';
+import { type Call, type RespCommand, word } from '../context/command.ts';
 import { askList } from '../execution/reads.ts';
 import { ARRAY, FIELDS, firstOf, nameOrNil, PAIRED_FIELDS, PAIRED_SCORES } from '../protocol/shapes.ts';
-import { type Call, type RespCommand, word } from '../state/command.ts';
 
 const one = { keys: [1, 1, 1], since: 3, flags: ['readonly'], arity: -2 } as const;
 

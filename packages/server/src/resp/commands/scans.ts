@@ -2,12 +2,12 @@ import { type KvMachine, type KvQuery, type KvResult, type KvStream, MemberScans
 import { SYNTAX } from '../arguments/arguments.ts';
 import { matchesKey } from '../arguments/glob.ts';
 import { INVALID_CURSOR, pageHead, parseScanOptions } from '../arguments/scan-options.ts';
+import type { Call, RespCommand } from '../context/command.ts';
 import { readMachine } from '../execution/reads.ts';
 import { withScanIndex } from '../execution/scan-index.ts';
 import { rendererOf } from '../execution/writes.ts';
 import { bulk, double, failure, type Reply, sharing } from '../protocol/reply.ts';
 import { itemsOf } from '../protocol/shapes.ts';
-import type { Call, RespCommand } from '../state/command.ts';
 
 type Type = 'hash' | 'set' | 'zset';
 

@@ -1,11 +1,11 @@
 import { parseInteger } from '@smalti/keyspace';
 import { NOT_AN_INTEGER } from '../arguments/integers.ts';
-import { subcommands } from '../arguments/subcommands.ts';
+import { type Call, type RespCommand, word } from '../context/command.ts';
 import { ask } from '../execution/reads.ts';
 import { SCRIPTS_SINCE, sendScript, shaOf } from '../execution/script-calls.ts';
+import { subcommands } from '../execution/subcommands.ts';
 import { submit } from '../execution/writes.ts';
 import { array, failure, integer } from '../protocol/reply.ts';
-import { type Call, type RespCommand, word } from '../state/command.ts';
 
 const SHA_LENGTH = 40;
 const NO_SCRIPT = failure('NOSCRIPT No matching script. Please use EVAL.');

@@ -1,9 +1,9 @@
-import { type Subcommand, subcommands } from '../arguments/subcommands.ts';
+import type { RespCommand } from '../context/command.ts';
+import type { ConnectionState } from '../context/connection-state.ts';
+import type { SentinelNode, Topology } from '../context/sentinel.ts';
+import { type Subcommand, subcommands } from '../execution/subcommands.ts';
 import { errorReply } from '../protocol/error-reply.ts';
 import { array, bulk, failure, map, type Protocol, simple } from '../protocol/reply.ts';
-import type { RespCommand } from '../state/command.ts';
-import type { ConnectionState } from '../state/connection-state.ts';
-import type { SentinelNode, Topology } from '../state/sentinel.ts';
 
 const MAX_NAME_LENGTH = 256;
 const NO_QUORUM = 'NOQUORUM this node cannot reach a majority of the voters: ask another node';

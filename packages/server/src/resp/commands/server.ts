@@ -2,7 +2,9 @@ import { calendarTimeOf, type KvService, timeOf } from '@smalti/node/internal';
 import type { MemberStatus } from '@smalti/raft';
 import { type Arguments, parsing, reject } from '../arguments/arguments.ts';
 import { hasKeys, keysOf } from '../arguments/command-keys.ts';
-import { subcommands } from '../arguments/subcommands.ts';
+import { type Call, fitsArity, type RespCommand, word } from '../context/command.ts';
+import { infoText } from '../execution/info-text.ts';
+import { subcommands } from '../execution/subcommands.ts';
 import {
   array,
   bulk,
@@ -15,8 +17,6 @@ import {
   simple,
   verbatim,
 } from '../protocol/reply.ts';
-import { type Call, fitsArity, type RespCommand, word } from '../state/command.ts';
-import { infoText } from '../state/info-text.ts';
 
 type Table = ReadonlyMap<string, RespCommand>;
 

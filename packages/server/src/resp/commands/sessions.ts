@@ -1,9 +1,9 @@
 import type { ClientSessionId } from '@smalti/core';
+import { type Call, type RespCommand, word } from '../context/command.ts';
 import { refusalOf } from '../execution/refusals.ts';
 import { LOADING } from '../execution/writes.ts';
 import { errorReply } from '../protocol/error-reply.ts';
 import { bulk, failure } from '../protocol/reply.ts';
-import { type Call, type RespCommand, word } from '../state/command.ts';
 
 const plain = { keys: [0, 0, 0], group: 'smalti', inTransaction: 'never' } as const;
 /** The prefix of errors for a command that did not run and whose sequence number is still unused. */

@@ -1,11 +1,11 @@
 import { parseInteger } from '@smalti/keyspace';
 import { SYNTAX } from '../arguments/arguments.ts';
 import { NOT_AN_INTEGER, toNatural } from '../arguments/integers.ts';
+import { type Call, type RespCommand, word } from '../context/command.ts';
 import { ask, askList } from '../execution/reads.ts';
 import { inShape, onlyValue, submit } from '../execution/writes.ts';
 import { failure, integer } from '../protocol/reply.ts';
 import { arrayOf, COUNT, SET } from '../protocol/shapes.ts';
-import { type Call, type RespCommand, word } from '../state/command.ts';
 import { seed } from './random-members.ts';
 
 const one = { keys: [1, 1, 1], group: 'set', since: 3 } as const;

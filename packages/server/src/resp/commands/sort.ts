@@ -1,8 +1,8 @@
 import { type Arguments, parsing, reject, toCount } from '../arguments/arguments.ts';
+import type { Call, RespCommand } from '../context/command.ts';
 import { askList } from '../execution/reads.ts';
 import { submit } from '../execution/writes.ts';
 import { NESTED } from '../protocol/shapes.ts';
-import type { Call, RespCommand } from '../state/command.ts';
 
 const sorting = { group: 'generic', since: 4, arity: -2, keys: [1, 1, 1] } as const;
 

@@ -4,11 +4,11 @@ import { parseMultiKeyPop } from '../arguments/multi-key-pop.ts';
 import { type By, parseRange, parseRangeOptions, type RangeCommand } from '../arguments/ranges.ts';
 import { parseScore } from '../arguments/scores.ts';
 import { NO_FLOAT, parseZadd } from '../arguments/zadd-options.ts';
+import { type Call, type Render, type RespCommand, word } from '../context/command.ts';
 import { ask, askList } from '../execution/reads.ts';
 import { inShape, submit } from '../execution/writes.ts';
 import { array, bulk, double, nullArray } from '../protocol/reply.ts';
 import { ARRAY, arrayOf, FLAT_SCORES, PAIRED_SCORES, scoreOrNil } from '../protocol/shapes.ts';
-import { type Call, type Render, type RespCommand, word } from '../state/command.ts';
 
 const one = { keys: [1, 1, 1], group: 'sorted-set', since: 3 } as const;
 const SCORES = arrayOf(scoreOrNil);

@@ -2,11 +2,11 @@ import type { KvInteger, StreamId } from '@smalti/keyspace';
 import { timeOf } from '@smalti/node/internal';
 import { type Arguments, parsing, reject, toCount, toInteger } from '../arguments/arguments.ts';
 import { parseId, toEnd, toId, toIdOrExtreme, toStart } from '../arguments/stream-ids.ts';
+import { type Call, type RespCommand, unknownSubcommand, word, wrongArity } from '../context/command.ts';
 import { askList } from '../execution/reads.ts';
 import { inShape, submit } from '../execution/writes.ts';
 import { array, simple } from '../protocol/reply.ts';
 import { NESTED } from '../protocol/shapes.ts';
-import { type Call, type RespCommand, unknownSubcommand, word, wrongArity } from '../state/command.ts';
 import { streams } from './streams.ts';
 
 /** The default numbers of entries of `XAUTOCLAIM` and of `XINFO STREAM … FULL`. */

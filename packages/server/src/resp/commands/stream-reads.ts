@@ -1,12 +1,12 @@
 import type { KvMachine, StreamId } from '@smalti/keyspace';
 import { type Arguments, parsing, reject, toCount } from '../arguments/arguments.ts';
 import { toId } from '../arguments/stream-ids.ts';
+import type { Call, RespCommand } from '../context/command.ts';
 import { type BlockingPop, MAX_TIMER_MS, take } from '../execution/blocking-pop.ts';
 import { askList, listReply, readMachine } from '../execution/reads.ts';
 import { inShape } from '../execution/writes.ts';
 import { failure, nullArray, type Reply } from '../protocol/reply.ts';
 import { NESTED } from '../protocol/shapes.ts';
-import type { Call, RespCommand } from '../state/command.ts';
 import { streams } from './streams.ts';
 
 /** A blocked `XREAD` without `COUNT` returns at most this many entries of each stream, as in Redis. */

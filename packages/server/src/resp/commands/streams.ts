@@ -1,10 +1,10 @@
 import { MAX_TRIMMED_BY_ADD, type StreamTrim } from '@smalti/keyspace';
 import { type Arguments, parsing, reject, toCount } from '../arguments/arguments.ts';
 import { toEnd, toId, toStart } from '../arguments/stream-ids.ts';
+import { type Call, type RespCommand, word, wrongArity } from '../context/command.ts';
 import { ask, askList } from '../execution/reads.ts';
 import { submit } from '../execution/writes.ts';
 import { NESTED } from '../protocol/shapes.ts';
-import { type Call, type RespCommand, word, wrongArity } from '../state/command.ts';
 
 /** Trimming with `~` removes a multiple of this many entries, as Redis does with its default node size. */
 const TRIM_UNIT = 100;

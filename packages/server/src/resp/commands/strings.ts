@@ -3,11 +3,11 @@ import { SYNTAX } from '../arguments/arguments.ts';
 import { expiringBy, NOT_AN_INTEGER, parseLifetime, type Unit } from '../arguments/integers.ts';
 import { decimalIncrement } from '../arguments/scores.ts';
 import { ExpiryOptions, parseSetOptions } from '../arguments/set-options.ts';
+import { type Call, type RespCommand, word, wrongArity } from '../context/command.ts';
 import { ask, askList } from '../execution/reads.ts';
 import { refuseVersion } from '../execution/refusals.ts';
 import { submit } from '../execution/writes.ts';
 import { failure, integer } from '../protocol/reply.ts';
-import { type Call, type RespCommand, word, wrongArity } from '../state/command.ts';
 
 const one = { keys: [1, 1, 1], group: 'string' } as const;
 const MIN = -(2n ** 63n);

@@ -1,4 +1,4 @@
-import type { RespCommand } from '../state/command.ts';
+import type { RespCommand } from '../context/command.ts';
 import { bitCommands } from './bits.ts';
 import { blockingCommands } from './blocking.ts';
 import { clientCommand } from './client.ts';

@@ -5,12 +5,12 @@ import {
   READ_BARRIER,
   TOO_MUCH_WORK,
 } from '@smalti/keyspace';
+import { ALL_BYTES, type Call, type RespCommand } from '../context/command.ts';
 import { prepareQueued, refuseQueueing } from '../execution/queued-commands.ts';
 import { readMachine } from '../execution/reads.ts';
 import { submit } from '../execution/writes.ts';
 import { errorReply } from '../protocol/error-reply.ts';
 import { failure, nullArray, OK, simple } from '../protocol/reply.ts';
-import { ALL_BYTES, type Call, type RespCommand } from '../state/command.ts';
 
 const QUEUED = simple('QUEUED');
 const ABORTED = failure('EXECABORT Transaction discarded because of previous errors.');

@@ -1,9 +1,9 @@
 import type { KvCommand, KvResult } from '@smalti/keyspace';
+import type { Call, Render, StopReason } from '../context/command.ts';
+import type { Position, WaitQueues } from '../context/wait-queues.ts';
 import { nullArray, type Protocol } from '../protocol/reply.ts';
-import type { Call, Render, StopReason } from '../state/command.ts';
-import type { Position, WaitQueues } from '../state/wait-queues.ts';
 import { afterBarrier, afterMessages, answeredBy } from './ordering.ts';
-import { isEmptyResult, readsPending, restrict, wantsOf } from './pop-commands.ts';
+import { isEmptyResult, readsPending, restrict, wantsOf } from './pop-demand.ts';
 import { type Popped, poppedBy, putBack, type Refill, withExpiries } from './undo-pop.ts';
 import { DISCARDED, inSelected, LOADING, send, submit } from './writes.ts';
 

@@ -1,9 +1,9 @@
 /** Holds back the commands that would overtake a blocked client, or their own connection's messages. */
 import { type KvCommand, type KvStep, READ_BARRIER } from '@smalti/keyspace';
+import type { Call, Render } from '../context/command.ts';
+import type { ConnectionState } from '../context/connection-state.ts';
 import { errorReply } from '../protocol/error-reply.ts';
-import type { Call, Render } from '../state/command.ts';
-import type { ConnectionState } from '../state/connection-state.ts';
-import { emptyResultOf, isEmptyResult, readsPending, restrict, wantsOf } from './pop-commands.ts';
+import { emptyResultOf, isEmptyResult, readsPending, restrict, wantsOf } from './pop-demand.ts';
 
 /** Sends a command to the group at once. Returns an error reply if the command is refused. */
 export type Send = (call: Call, command: KvCommand, render: Render) => string | null;

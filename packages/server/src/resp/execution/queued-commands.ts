@@ -1,9 +1,9 @@
 import { invariant } from '@smalti/core';
 import { type KvCommand, type KvResult, type KvStep, needsMemory, OUT_OF_MEMORY } from '@smalti/keyspace';
+import type { Call, Render, RespCommand } from '../context/command.ts';
+import type { ConnectionState } from '../context/connection-state.ts';
+import type { QueuedCommand } from '../context/transaction.ts';
 import { failure, isFailure, sharingArray } from '../protocol/reply.ts';
-import type { Call, Render, RespCommand } from '../state/command.ts';
-import type { ConnectionState } from '../state/connection-state.ts';
-import type { QueuedCommand } from '../state/transaction.ts';
 import { endsWhenRefused, refuseVersion } from './refusals.ts';
 import { readOnLeader, SCRIPTS_SINCE } from './script-calls.ts';
 import { isUnsupportedSubcommand } from './unsupported.ts';

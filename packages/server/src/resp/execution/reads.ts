@@ -6,10 +6,10 @@ import {
   type KvStream,
   READ_BARRIER,
 } from '@smalti/keyspace';
+import type { Call, Render } from '../context/command.ts';
 import { errorReply } from '../protocol/error-reply.ts';
 import type { Protocol, Reply, StreamedReply } from '../protocol/reply.ts';
 import { ARRAY, itemsOf, NO_HEAD, nameOrNil, type Shape } from '../protocol/shapes.ts';
-import type { Call, Render } from '../state/command.ts';
 import { withinTurn } from './time-slices.ts';
 import { inSelected, inShape, LOADING, rendererOf } from './writes.ts';
 

@@ -1,5 +1,5 @@
+import { type Call, fitsArity, type RespCommand, wrongArity } from '../context/command.ts';
 import { failure } from '../protocol/reply.ts';
-import { type Call, fitsArity, type RespCommand, wrongArity } from '../state/command.ts';
 import { LOADING } from './writes.ts';
 
 /** The reply to a client that has not authenticated. */

@@ -1,5 +1,5 @@
+import type { Call } from '../context/command.ts';
 import { failure, type Reply } from '../protocol/reply.ts';
-import type { Call } from '../state/command.ts';
 import { inSlices } from './time-slices.ts';
 
 /** The number of keys or members that are indexed between two checks of the clock. */

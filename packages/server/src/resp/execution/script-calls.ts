@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
+import type { Call } from '../context/command.ts';
 import { bulk } from '../protocol/reply.ts';
-import type { Call } from '../state/command.ts';
 import { submit } from './writes.ts';
 
 /** The first state machine version that has scripts. */

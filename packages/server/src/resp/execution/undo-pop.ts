@@ -1,6 +1,6 @@
 /** Restores what was popped for a client that has disconnected. */
 import type { KvCommand, KvPlainCommand, KvResult } from '@smalti/keyspace';
-import type { ConnectionState } from '../state/connection-state.ts';
+import type { ConnectionState } from '../context/connection-state.ts';
 
 /** The machine version that added the operation `expirenew`. */
 const EXPIRE_NEW_SINCE = 6;

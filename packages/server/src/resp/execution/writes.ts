@@ -1,10 +1,10 @@
 import { type KvCommand, type KvQuery, type KvResult, OUT_OF_MEMORY, TOO_MUCH_WORK } from '@smalti/keyspace';
 import type { Gateway, Refusal } from '@smalti/node/internal';
 import type { Answered } from '../batching/batch.ts';
+import { ALL_BYTES, type Call, type Render } from '../context/command.ts';
 import { errorReply } from '../protocol/error-reply.ts';
 import { bulk, double, failure, integer, nil, OK, type Protocol } from '../protocol/reply.ts';
 import { ARRAY, encodeList, type Item, itemsOf, type Shape } from '../protocol/shapes.ts';
-import { ALL_BYTES, type Call, type Render } from '../state/command.ts';
 import { mayPublish, mustWait, sendInTurn } from './ordering.ts';
 
 export const LOADING = failure('LOADING this node is opening its log; try again in a moment');

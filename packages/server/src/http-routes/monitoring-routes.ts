@@ -3,9 +3,9 @@ import type { AnyGroup, NodeService } from '@smalti/node/internal';
 import type { GroupEvent } from '@smalti/raft';
 import { type Context, Hono } from 'hono';
 import { stream } from 'hono/streaming';
-import { checkToken } from '../requests/admin-token.ts';
-import { HttpError, notReady, onlyGet, refuseHead } from '../requests/http-error.ts';
-import { type HttpEnv, rawPath } from '../requests/raw-path.ts';
+import { checkToken } from '../http-requests/admin-token.ts';
+import { HttpError, notReady, onlyGet, refuseHead } from '../http-requests/http-error.ts';
+import { type HttpEnv, rawPath } from '../http-requests/raw-path.ts';
 
 /** The content type of Prometheus's text format. */
 const PROMETHEUS_TEXT = 'text/plain; version=0.0.4; charset=utf-8';

@@ -2,6 +2,11 @@ import { JOB_STATES } from '@smalti/keyspace/wire';
 import { type Access, askForWorkers, calendarTimeOf, gatewayOf, type KvService } from '@smalti/node/internal';
 import type { Listing } from '@smalti/node/view';
 import { type Context, Hono } from 'hono';
+import { guardListings, sameOriginOnly } from '../http-requests/cross-origin.ts';
+import { checkWeakRead } from '../http-requests/group-handles.ts';
+import { idsOf, nameOf, notFoundText, stateOf } from '../http-requests/job-parameters.ts';
+import { binaryParameter, wholeNumber } from '../http-requests/parameters.ts';
+import { type HttpEnv, rawPath } from '../http-requests/raw-path.ts';
 import {
   attentionPage,
   jobPage,
@@ -14,11 +19,6 @@ import {
   singleJobPage,
   storedSchedulePage,
 } from '../listings/listings.ts';
-import { guardListings, sameOriginOnly } from '../requests/cross-origin.ts';
-import { checkWeakRead } from '../requests/group-handles.ts';
-import { idsOf, nameOf, notFoundText, stateOf } from '../requests/job-parameters.ts';
-import { binaryParameter, wholeNumber } from '../requests/parameters.ts';
-import { type HttpEnv, rawPath } from '../requests/raw-path.ts';
 
 const DEFAULT_ROWS_PER_PAGE = 20;
 const MAX_ROWS_PER_PAGE = 100;

@@ -1,5 +1,5 @@
+import { type Call, fitsArity, unknownSubcommand, word, wrongArity } from '../context/command.ts';
 import { array, failure, simple } from '../protocol/reply.ts';
-import { type Call, fitsArity, unknownSubcommand, word, wrongArity } from '../state/command.ts';
 
 /** A subcommand, such as the `LIST` of `CLIENT LIST`. */
 export interface Subcommand {

@@ -4,12 +4,12 @@ import type { KvCommand, KvResult } from '@smalti/keyspace';
 import { gatewayOf, guardedHandle, type KvService } from '@smalti/node/internal';
 import type { CommandOptions, Consistency } from '@smalti/raft';
 import { type Context, Hono } from 'hono';
-import { handleOf, openGroup } from '../requests/group-handles.ts';
-import { badRequest, HttpError } from '../requests/http-error.ts';
-import { invalidParameter, wholeNumber } from '../requests/parameters.ts';
-import { etagOf, isNotModified, preconditionsOf } from '../requests/preconditions.ts';
-import { decodeKey, type HttpEnv, rawPath } from '../requests/raw-path.ts';
-import { readBody } from '../requests/read-body.ts';
+import { handleOf, openGroup } from '../http-requests/group-handles.ts';
+import { badRequest, HttpError } from '../http-requests/http-error.ts';
+import { invalidParameter, wholeNumber } from '../http-requests/parameters.ts';
+import { etagOf, isNotModified, preconditionsOf } from '../http-requests/preconditions.ts';
+import { decodeKey, type HttpEnv, rawPath } from '../http-requests/raw-path.ts';
+import { readBody } from '../http-requests/read-body.ts';
 import { type KeyWrite, writeIf } from './conditional-write.ts';
 import { noSuchPath } from './route-catalogue.ts';
 

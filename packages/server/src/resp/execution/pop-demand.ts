@@ -1,6 +1,6 @@
 /** Describes the commands that take items from a list, a sorted set or a consumer group. */
 import type { KvCommand, KvResult, KvStep } from '@smalti/keyspace';
-import type { Want } from '../state/wait-queues.ts';
+import type { Want } from '../context/wait-queues.ts';
 
 /** A command counts as wanting at most this many items, so that sums stay exact. */
 const MAX_WANTED = 2 ** 24;

@@ -11,13 +11,13 @@ import {
 } from '@smalti/node/internal';
 import type { JobsChanged } from '@smalti/node/view';
 import type { Context } from 'hono';
+import { callerOf } from '../../http-requests/admin-token.ts';
+import { handleOf, openGroup } from '../../http-requests/group-handles.ts';
+import { badRequest, HttpError, toHttpError } from '../../http-requests/http-error.ts';
+import { idsOf, nameOf, notFoundText, pauseMsOf, stateOf } from '../../http-requests/job-parameters.ts';
+import { timeoutOf } from '../../http-requests/parameters.ts';
+import type { HttpEnv } from '../../http-requests/raw-path.ts';
 import { queueView } from '../../listings/listings.ts';
-import { callerOf } from '../../requests/admin-token.ts';
-import { handleOf, openGroup } from '../../requests/group-handles.ts';
-import { badRequest, HttpError, toHttpError } from '../../requests/http-error.ts';
-import { idsOf, nameOf, notFoundText, pauseMsOf, stateOf } from '../../requests/job-parameters.ts';
-import { timeoutOf } from '../../requests/parameters.ts';
-import type { HttpEnv } from '../../requests/raw-path.ts';
 import type { AdminRoute } from './admin-route.ts';
 import { cancelCommand, type JobAction, JobChanges, STATES_OF_ACTION } from './job-changes.ts';
 

@@ -2,10 +2,10 @@ import { isSkipReason, MAX_SKIP_REASON_BYTES, type Member, toIncarnation, toPeer
 import { decodeText, unreachable } from '@smalti/node/internal';
 import type { GroupStatus } from '@smalti/raft';
 import type { Context } from 'hono';
-import { badRequest } from '../../requests/http-error.ts';
-import { wholeNumber } from '../../requests/parameters.ts';
-import type { HttpEnv } from '../../requests/raw-path.ts';
-import { readBody } from '../../requests/read-body.ts';
+import { badRequest } from '../../http-requests/http-error.ts';
+import { wholeNumber } from '../../http-requests/parameters.ts';
+import type { HttpEnv } from '../../http-requests/raw-path.ts';
+import { readBody } from '../../http-requests/read-body.ts';
 
 const MAX_MEMBER_BODY_BYTES = 4_096;
 /** The maximum size of the body of a skip. It fits the longest skip reason with every byte escaped. */

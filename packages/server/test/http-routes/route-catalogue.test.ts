@@ -2,7 +2,7 @@ import { silentLogger } from '@smalti/core';
 import { expect, it } from 'vitest';
 import { createApp } from '../../src/http/app.ts';
 import { DEFAULT_HTTP_LIMITS } from '../../src/http/http-server.ts';
-import { HTTP_ROUTES } from '../../src/routes/route-catalogue.ts';
+import { HTTP_ROUTES } from '../../src/http-routes/route-catalogue.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 
 it('every path that is served is in the catalogue, and no other', () => {

@@ -1,7 +1,7 @@
 import type { Logger } from '@smalti/core';
 import type { NodeService } from '@smalti/node/internal';
 import type { Context } from 'hono';
-import type { HttpEnv } from '../../requests/raw-path.ts';
+import type { HttpEnv } from '../../http-requests/raw-path.ts';
 
 /** A route under `/admin`. Its token check, its entry in the reference and its mention in 404 responses follow from this row. */
 export interface AdminRoute<Service = NodeService> {

@@ -9,14 +9,14 @@ import {
   type KvResult,
   textOf,
 } from '@smalti/keyspace';
-import { HttpError, toHttpError } from '../requests/http-error.ts';
+import { HttpError, toHttpError } from '../http-requests/http-error.ts';
 import {
   etagOf,
   failedHeader,
   type Preconditions,
   preconditionFailed,
   type Resource,
-} from '../requests/preconditions.ts';
+} from '../http-requests/preconditions.ts';
 
 /** The maximum number of attempts at a conditional write. The write is evaluated again whenever its key changes before the commit. */
 const MAX_ATTEMPTS = 100;

@@ -1,13 +1,13 @@
 import { memberKey, type PeerId, type SmaltiError } from '@smalti/core';
 import { type AnyGroup, byName, membersAsLed, type NodeService } from '@smalti/node/internal';
-import type { ChangeOptions, GroupStatus, MemberChange } from '@smalti/raft';
+import type { GroupStatus, MemberChange } from '@smalti/raft';
 import type { Context } from 'hono';
-import { callerOf } from '../../requests/admin-token.ts';
-import { HttpError, notReady } from '../../requests/http-error.ts';
-import { flagOf, timeoutOf, wholeNumber } from '../../requests/parameters.ts';
-import type { HttpEnv } from '../../requests/raw-path.ts';
+import { callerOf } from '../../http-requests/admin-token.ts';
+import { HttpError, notReady } from '../../http-requests/http-error.ts';
+import { flagOf, timeoutOf, wholeNumber } from '../../http-requests/parameters.ts';
+import type { HttpEnv } from '../../http-requests/raw-path.ts';
 import type { AdminRoute } from './admin-route.ts';
-import { takeCheckpoint } from './backup-routes.ts';
+import { takeCheckpoint } from './backup-route.ts';
 import { readNewMember, readSkip } from './request-bodies.ts';
 
 /** The maximum number of nodes in one membership change. */
@@ -158,11 +158,7 @@ async function change(
   group: AnyGroup,
   changes: readonly MemberChange[],
 ): Promise<Response> {
-  const options: ChangeOptions = {
-    force: flagOf(context, 'force'),
-    timeoutMs: timeoutOf(context),
-    by: callerOf(context),
-  };
+  const options = { force: flagOf(context, 'force'), timeoutMs: timeoutOf(context), by: callerOf(context) };
   await group.members.change(changes, options);
   return sendMembers(context, group);
 }
@@ -196,11 +192,8 @@ async function membersView(of: AnyGroup): Promise<Record<string, unknown>> {
 function nodesOf(context: Context<HttpEnv>): string[] {
   const nodes = (context.req.param('ids') ?? '').split(',');
   if (nodes.length > MAX_NODES) {
-    throw new HttpError(
-      400,
-      'BAD_REQUEST',
-      `lists ${nodes.length} nodes, but one change allows at most ${MAX_NODES}`,
-    );
+    const text = `lists ${nodes.length} nodes, but one change allows at most ${MAX_NODES}`;
+    throw new HttpError(400, 'BAD_REQUEST', text);
   }
   return nodes;
 }

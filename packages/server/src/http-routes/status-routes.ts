@@ -9,9 +9,9 @@ import {
 } from '@smalti/node/internal';
 import type { CheckpointStatus, MemoryUse, SyncStatus } from '@smalti/raft';
 import { type Context, Hono } from 'hono';
-import { HttpError, notReady, onlyGet } from '../requests/http-error.ts';
-import { timeoutOf, wholeNumber } from '../requests/parameters.ts';
-import { type HttpEnv, rawPath } from '../requests/raw-path.ts';
+import { HttpError, notReady, onlyGet } from '../http-requests/http-error.ts';
+import { timeoutOf, wholeNumber } from '../http-requests/parameters.ts';
+import { type HttpEnv, rawPath } from '../http-requests/raw-path.ts';
 import { type Digest, Digests } from './digests.ts';
 
 /** Frequent pollers should omit the digest, which is recomputed over the whole state after every change. */

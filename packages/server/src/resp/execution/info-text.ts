@@ -1,6 +1,6 @@
 import { totalmem } from 'node:os';
 import { calendarTimeOf } from '@smalti/node/internal';
-import type { ConnectionState } from './connection-state.ts';
+import type { ConnectionState } from '../context/connection-state.ts';
 
 /** The Redis version that this server reports. Clients use it to decide which commands to send. */
 export const REDIS_VERSION = '7.2.0';

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { Digests } from '../../src/routes/digests.ts';
+import { Digests } from '../../src/http-routes/digests.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 
 const LONG_MS = 10_000;

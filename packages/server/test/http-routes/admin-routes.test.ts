@@ -2,7 +2,7 @@ import { SmaltiError, silentLogger } from '@smalti/core';
 import { ClusterOverview, FOLLOWED } from '@smalti/node/internal';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { HttpServer } from '../../src/http/http-server.ts';
-import { ADMIN_ROUTES } from '../../src/routes/admin/route-table.ts';
+import { ADMIN_ROUTES } from '../../src/http-routes/admin/route-table.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 
 const TOKEN = 'the token of the operator';

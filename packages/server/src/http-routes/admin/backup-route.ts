@@ -2,9 +2,9 @@ import { partsOf, writeArchive } from '@smalti/backup';
 import { decodeRoot, isSnapshotStateMachine, type Logger, type Manifest, SmaltiError } from '@smalti/core';
 import type { KvCheckpoints, NodeService } from '@smalti/node/internal';
 import type { Context } from 'hono';
-import { HttpError, notReady, refuseHead } from '../../requests/http-error.ts';
-import { flagOf, timeoutOf } from '../../requests/parameters.ts';
-import type { HttpEnv } from '../../requests/raw-path.ts';
+import { HttpError, notReady, refuseHead } from '../../http-requests/http-error.ts';
+import { flagOf, timeoutOf } from '../../http-requests/parameters.ts';
+import type { HttpEnv } from '../../http-requests/raw-path.ts';
 import type { AdminRoute } from './admin-route.ts';
 
 /** The largest timeout that a request may specify. */

@@ -1,11 +1,11 @@
 import type { Logger } from '@smalti/core';
 import { type NodeService, usesKeyspace } from '@smalti/node/internal';
 import { Hono } from 'hono';
-import { checkToken } from '../../requests/admin-token.ts';
-import { HttpError } from '../../requests/http-error.ts';
-import { type HttpEnv, rawPath } from '../../requests/raw-path.ts';
+import { checkToken } from '../../http-requests/admin-token.ts';
+import { HttpError } from '../../http-requests/http-error.ts';
+import { type HttpEnv, rawPath } from '../../http-requests/raw-path.ts';
 import type { AdminRoute } from './admin-route.ts';
-import { BACKUP_ROUTE } from './backup-routes.ts';
+import { BACKUP_ROUTE } from './backup-route.ts';
 import { CLUSTER_ROUTES } from './cluster-routes.ts';
 import { JOB_ROUTES } from './job-routes.ts';
 
@@ -43,15 +43,15 @@ function listRoutes(): string {
   const groups = new Map<string, string[]>();
   for (const path of new Set(ADMIN_ROUTES.map((route) => route.path))) {
     const methods = ADMIN_ROUTES.filter((route) => route.path === path).map((route) => route.method);
-    const start = `${join(methods, ' and ')} ${parentOf(path)}`;
+    const start = `${enumerate(methods, ' and ')} ${parentOf(path)}`;
     groups.set(start, [...(groups.get(start) ?? []), path.slice(parentOf(path).length)]);
   }
   const deleteLast = (a: string, b: string): number => Number(a === '/delete') - Number(b === '/delete');
-  const texts = [...groups].map(([start, actions]) => start + join(actions.sort(deleteLast), ' and '));
-  return join(texts, ', or ');
+  const texts = [...groups].map(([start, actions]) => start + enumerate(actions.sort(deleteLast), ' and '));
+  return enumerate(texts, ', or ');
 }
 
-function join(items: readonly string[], lastSeparator: string): string {
+function enumerate(items: readonly string[], lastSeparator: string): string {
   return items.length < 2 ? items.join('') : items.slice(0, -1).join(', ') + lastSeparator + items.at(-1);
 }
 

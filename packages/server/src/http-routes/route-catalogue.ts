@@ -1,4 +1,4 @@
-import { HttpError } from '../requests/http-error.ts';
+import { HttpError } from '../http-requests/http-error.ts';
 import { ADMIN_ROUTES } from './admin/route-table.ts';
 
 /** A route of the HTTP API, as the reference describes it. */
