@@ -487,9 +487,6 @@ importers:
       '@smalti/storage-chunks':
         specifier: workspace:^
         version: link:../storage-chunks
-      '@smalti/storage-wal':
-        specifier: workspace:^
-        version: link:../storage-wal
       '@smalti/transport-ws':
         specifier: workspace:^
         version: link:../transport-ws
@@ -509,6 +506,9 @@ importers:
       '@smalti/fixtures':
         specifier: workspace:^
         version: link:../../tooling/fixtures
+      '@smalti/storage-wal':
+        specifier: workspace:^
+        version: link:../storage-wal
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2
