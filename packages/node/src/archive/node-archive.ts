@@ -69,10 +69,10 @@ export class NodeArchive {
     const source = partArchive(new ArchiveClient(archive, platform, CATCH_UP_ATTEMPTS));
     this.parts = {
       open: async (...args) => {
-        const parts = await source.open(...args);
+        const chunks = await source.open(...args);
         return {
-          has: (name) => parts.has(name),
-          plan: (names, maxBytes) => parts.plan(names, maxBytes).map((read) => this.#counted(read)),
+          has: (name) => chunks.has(name),
+          plan: (names, maxBytes) => chunks.plan(names, maxBytes).map((read) => this.#counted(read)),
         };
       },
     };
@@ -134,9 +134,9 @@ export class NodeArchive {
 
   #counted(read: PartRead): PartRead {
     const run: PartRead['run'] = async (signal) => {
-      const parts = await read.run(signal);
-      for (const part of parts) this.#receivedBytes += part?.length ?? 0;
-      return parts;
+      const chunks = await read.run(signal);
+      for (const chunk of chunks) this.#receivedBytes += chunk?.length ?? 0;
+      return chunks;
     };
     return { ...read, run };
   }

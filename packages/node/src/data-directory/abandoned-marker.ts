@@ -55,7 +55,7 @@ export async function successorOf(directory: string): Promise<Successor | null> 
  * new one. Call this before the node touches the directory.
  * @throws SmaltiError `STORAGE_FOREIGN` saying what to do.
  */
-export async function refuseGivenUp(directory: string, setting = '--data'): Promise<void> {
+export async function refuseAbandoned(directory: string, setting = '--data'): Promise<void> {
   const successor = await successorOf(directory);
   if (successor === null) return;
   const { cluster, data } = successor;

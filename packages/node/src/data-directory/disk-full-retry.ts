@@ -4,13 +4,13 @@ import { type Clock, type Logger, onAbort, SmaltiError } from '@smalti/core';
 const RETRY_DELAY_MS = 1_000;
 
 /** Runs work that needs disk space, waiting until there is some. */
-export type InRoom = <T>(work: () => Promise<T>) => Promise<T>;
+export type RetryWhileFull = <T>(work: () => Promise<T>) => Promise<T>;
 
 /**
  * Runs `work`, and retries it while the disk is full. `work` must leave nothing behind when it fails.
  * @throws any error of `work` other than `STORAGE_FULL`, and `ABORTED` if the signal aborts during a wait.
  */
-export async function whenRoom<T>(
+export async function retryWhileFull<T>(
   work: () => Promise<T>,
   { clock, logger }: { readonly clock: Pick<Clock, 'setTimer'>; readonly logger: Logger },
   signal?: AbortSignal,

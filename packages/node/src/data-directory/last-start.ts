@@ -27,7 +27,7 @@ export interface LastStart {
  * **Private.** The leases of a node without ports end with its process, so the next start need not protect them from a wrong clock. But such
  * a node may inherit leases from clients of an earlier start. It is recorded as private only when those leases have run out.
  */
-export class LastOpen {
+export class LastStartRecord {
   readonly #data: string;
   readonly #file: string;
   readonly #clock: Pick<Clock, 'setTimer'>;

@@ -3,13 +3,13 @@ import type { AuditEntry } from '../audit/audit-entry.ts';
 import { isKeyspace } from '../machine/node-machine.ts';
 import { ANSWER_TIMEOUT_MS, parseAnswer } from '../peer-queries/answers.ts';
 import { ARCHIVE_REPORT, archiveReport, backupReport } from '../peer-queries/backup-report.ts';
-import { FOLLOWED, followedMembers } from '../peer-queries/member-progress.ts';
+import { encodeMemberProgress, FOLLOWED } from '../peer-queries/member-progress.ts';
 import { PING, RoundTrips } from '../peer-queries/round-trips.ts';
 import { WORKERS, workerCountsOf } from '../peer-queries/worker-counts.ts';
 import type { KvGroup, KvOverview, NodeService } from '../service/node-service.ts';
 import { byName } from '../view/natural-order.ts';
 import { type ClusterView, type MemberView, type NodeReport, REPORT } from '../view/view.ts';
-import { orderInWords } from './event-descriptions.ts';
+import { describeAdminOperation } from './event-descriptions.ts';
 import { nodeReport } from './node-report.ts';
 import { RecentEvents } from './recent-events.ts';
 
@@ -50,7 +50,7 @@ export class ClusterOverview implements KvOverview {
     group.questions.answerBy((question) => {
       const text = Buffer.from(question).toString();
       if (text === PING) return NOTHING;
-      if (text === FOLLOWED) return followedMembers(group.status());
+      if (text === FOLLOWED) return encodeMemberProgress(group.status());
       if (text === ARCHIVE_REPORT) return Buffer.from(JSON.stringify(archiveReport(this.#service)));
       const { machine } = this.#service;
       if (text.startsWith(`${WORKERS} `) && isKeyspace(machine))
@@ -66,7 +66,7 @@ export class ClusterOverview implements KvOverview {
 
   /** Records an admin operation that this node received. */
   ordered(entry: AuditEntry): void {
-    this.#served?.events.record(orderInWords(entry));
+    this.#served?.events.record(describeAdminOperation(entry));
   }
 
   look(): Promise<string> | null {

@@ -3,24 +3,24 @@ import type { AuditEntry } from '../audit/audit-entry.ts';
 import { byName } from '../view/natural-order.ts';
 import type { EventReport } from '../view/view.ts';
 
-type Words = Omit<EventReport, 'time'>;
+type Description = Omit<EventReport, 'time'>;
 type EventOf<Type extends GroupEvent['type']> = Extract<GroupEvent, { readonly type: Type }>;
 
 /** Describes an event that the node `self` has observed. Returns null for events that only programs need. */
-export function inWords(event: GroupEvent, self: string): EventReport | null {
-  const words = wordsOf(event, self);
-  return words === null ? null : { time: event.time, ...words };
+export function describeEvent(event: GroupEvent, self: string): EventReport | null {
+  const description = descriptionOf(event, self);
+  return description === null ? null : { time: event.time, ...description };
 }
 
 /** Describes an admin operation. */
-export function orderInWords({ time, node, detail, by, outcome }: AuditEntry): EventReport {
+export function describeAdminOperation({ time, node, detail, by, outcome }: AuditEntry): EventReport {
   const key = `order ${node} ${time} ${detail}`;
   const text = `${detail}: requested on ${node} by ${by}`;
   if (outcome === 'done') return { time, key, tone: 'plain', text };
   return { time, key, tone: 'bad', text: `${text}; failed: ${outcome}` };
 }
 
-function wordsOf(event: GroupEvent, self: string): Words | null {
+function descriptionOf(event: GroupEvent, self: string): Description | null {
   switch (event.type) {
     case 'leader':
       return event.leader === null
@@ -69,14 +69,14 @@ function wordsOf(event: GroupEvent, self: string): Words | null {
 }
 
 /** Ignores the refusals that repeat while a peer is down, because the peer's disconnection has already been reported. */
-function refused({ refusal }: EventOf<'refused'>, self: string): Words | null {
+function refused({ refusal }: EventOf<'refused'>, self: string): Description | null {
   const { code, claimed, address, detail } = refusal;
   if (code === 'LINK_LOST' || code === 'DEPARTED' || code === 'HANDSHAKE_TIMEOUT') return null;
   const who = claimed ?? address;
   return bad(`refused ${who} ${code}`, `${self} and ${who} cannot connect: ${detail}`);
 }
 
-function members({ voters, learners, outgoing }: EventOf<'configuration'>): Words {
+function members({ voters, learners, outgoing }: EventOf<'configuration'>): Description {
   const names = (list: readonly { readonly id: string }[]): string => {
     return list
       .map(({ id }) => id)
@@ -90,7 +90,7 @@ function members({ voters, learners, outgoing }: EventOf<'configuration'>): Word
   return plain(`members ${text}`, text);
 }
 
-function catchUp(event: EventOf<'catch-up'>, self: string): Words | null {
+function catchUp(event: EventOf<'catch-up'>, self: string): Description | null {
   switch (event.stage) {
     case 'opened': {
       const lacks = event.ceiling - event.position.index;
@@ -109,7 +109,7 @@ function catchUp(event: EventOf<'catch-up'>, self: string): Words | null {
   }
 }
 
-function checkpoint(event: EventOf<'checkpoint'>, self: string): Words {
+function checkpoint(event: EventOf<'checkpoint'>, self: string): Description {
   if (event.stage === 'repaired') return good(`repaired ${self}`, `the state of ${self} was repaired`);
   const at = count(event.marker.index);
   const key = `checkpoint ${event.marker.index} ${event.stage}`;
@@ -131,6 +131,6 @@ function count(number: number): string {
   return String(number).replace(/\B(?=(\d{3})+$)/g, ',');
 }
 
-const good = (key: string, text: string): Words => ({ key, tone: 'good', text });
-const bad = (key: string, text: string): Words => ({ key, tone: 'bad', text });
-const plain = (key: string, text: string): Words => ({ key, tone: 'plain', text });
+const good = (key: string, text: string): Description => ({ key, tone: 'good', text });
+const bad = (key: string, text: string): Description => ({ key, tone: 'bad', text });
+const plain = (key: string, text: string): Description => ({ key, tone: 'plain', text });

@@ -1,7 +1,7 @@
 import type { SyncProgress } from '@smalti/core';
 import type { GroupEvent } from '@smalti/raft';
 import type { CatchUpReport, EventReport } from '../view/view.ts';
-import { inWords } from './event-descriptions.ts';
+import { describeEvent } from './event-descriptions.ts';
 
 const MAX_EVENTS = 40;
 /** Texts are truncated to this length, which bounds the size of a report. */
@@ -49,7 +49,7 @@ export class RecentEvents {
     if (event.type === 'online' && event.online) this.#excuseTransfer(event.time);
     // The first connection to a peer at startup is not worth reporting.
     if (event.type === 'bonded' && !this.#lost.delete(event.peer)) return;
-    const report = inWords(event, this.#self);
+    const report = describeEvent(event, this.#self);
     if (report !== null) this.record(report);
   }
 

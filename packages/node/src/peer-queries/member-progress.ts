@@ -5,14 +5,14 @@ import { ANSWER_TIMEOUT_MS, parseAnswer } from './answers.ts';
 type Member = GroupStatus['members'][number];
 /** The fields of a member's status that only the leader knows. */
 const FIELDS = ['id', 'incarnation', 'heard', 'heardMs', 'match', 'lag'] as const;
-type Followed = Pick<Member, (typeof FIELDS)[number]>;
+type MemberProgress = Pick<Member, (typeof FIELDS)[number]>;
 
-/** The request with which a node asks its leader for the fields in `Followed`. */
+/** The request with which a node asks its leader for the fields in `MemberProgress`. */
 export const FOLLOWED = 'smalti followed members 1';
 const QUESTION = Buffer.from(FOLLOWED);
 
 /** Encodes the leader's answer; null if this node is not the leader. */
-export function followedMembers({ role, members }: GroupStatus): Uint8Array | null {
+export function encodeMemberProgress({ role, members }: GroupStatus): Uint8Array | null {
   if (role !== 'leader') return null;
   return Buffer.from(JSON.stringify(members, [...FIELDS]));
 }
@@ -27,7 +27,7 @@ export async function membersAsLed(
   const { role, leader, members } = group.status();
   if (role === 'leader' || leader === null) return members;
   const answer = await group.questions.ask(leader, QUESTION, ANSWER_TIMEOUT_MS);
-  const isValid = (list: readonly Followed[]) => list.every((each) => typeof each?.heard === 'boolean');
+  const isValid = (list: readonly MemberProgress[]) => list.every((each) => typeof each?.heard === 'boolean');
   const followed = parseAnswer(answer, isValid) ?? [];
   return members.map((member) => {
     const known = followed.find(

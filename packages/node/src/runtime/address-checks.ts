@@ -29,7 +29,7 @@ export async function refuseUnreachable(settings: AllSettings, logger: Logger): 
  * refused, and only logs a warning.
  * @throws UsageError saying what to do.
  */
-export async function refuseItself(settings: AllSettings, logger: Logger): Promise<void> {
+export async function refuseJoiningItself(settings: AllSettings, logger: Logger): Promise<void> {
   const { id, join, listen, advertise, peers, data } = settings;
   const ownAddresses = [advertise, peers[id]];
   if (

@@ -16,7 +16,7 @@ import type { AuditOrder } from '../audit/audit-entry.ts';
 import { AuditLog } from '../audit/audit-log.ts';
 import { makeDirectory } from '../data-directory/create.ts';
 import { DirectoryStores } from '../data-directory/directory-stores.ts';
-import { type InRoom, whenRoom } from '../data-directory/disk-full-retry.ts';
+import { type RetryWhileFull, retryWhileFull } from '../data-directory/disk-full-retry.ts';
 import { DivergedStates } from '../data-directory/diverged-states.ts';
 import { gatewayOf } from '../gateway/gateway.ts';
 import { type CallsTo, TypedCalls } from '../gateway/typed-calls.ts';
@@ -315,8 +315,8 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     closers.push(() => stores.release());
     closers.push(() => transport.close());
     events.listening?.();
-    const room: InRoom = (work) => whenRoom(work, platform, signal);
-    const { node, ...opened } = await this.#open(keys, transport, platform, room, events, stores);
+    const withSpace: RetryWhileFull = (work) => retryWhileFull(work, platform, signal);
+    const { node, ...opened } = await this.#open(keys, transport, platform, withSpace, events, stores);
     // From now on the node owns the transport and closes it, so drop the cleanup function.
     closers.pop();
     let checkpoints: WatchedLeases | null = null;
@@ -331,7 +331,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
       await new Promise<void>((resolve) => (checkpoints ? checkpoints.close(() => resolve()) : resolve()));
       await this.#machineHost.close();
     });
-    await this.#machineHost.open(room, signal);
+    await this.#machineHost.open(withSpace, signal);
     if (hasOpener) await this.#openArchive(settings, platform);
     if (isSnapshotStateMachine(this.checkedMachine))
       checkpoints = new WatchedLeases(await opened.openCheckpoints(), platform.clock);
@@ -358,10 +358,10 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
         })
       : null;
     const ordered = (order: Order): void => this.#ordered(order);
-    const claim = settings.data === '' ? {} : await room(() => this.#directory.claim(platform));
+    const claim = settings.data === '' ? {} : await withSpace(() => this.#directory.claim(platform));
     const named = { ...settings, cluster, group: opened.group };
     const warning = await this.#bootstrapWarningOption(keys, platform);
-    const group = await room(() =>
+    const group = await withSpace(() =>
       node.join({
         ...joinOptions(named, keys, this.checkedMachine, saving, ordered, this.plugins, this.archive?.parts),
         ...joinTicketOptions(settings, servers.tickets, () => platform.clock.wallNow()),
@@ -383,17 +383,17 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     keys: readonly Uint8Array[],
     transport: NodeTransport,
     platform: Platform,
-    room: InRoom,
+    withSpace: RetryWhileFull,
     events: NodeEvents<Machine>,
     stores: DirectoryStores,
   ): Promise<OpenNode> {
     const settings = this.#settings;
     if (settings.data === '')
       return openMemoryNode(settings, transport, platform, this.plugins, this.#deps.memoryStores);
-    await room(() => makeDirectory(settings.data, settingName(settings, 'data')));
+    await withSpace(() => makeDirectory(settings.data, settingName(settings, 'data')));
     const progress = (done: number, all: number) => events.reading?.(done, all);
     const { signature } = this.machine;
-    return await openNode({ ...settings, signature }, keys, transport, platform, room, progress, stores);
+    return await openNode({ ...settings, signature }, keys, transport, platform, withSpace, progress, stores);
   }
 
   /** Returns the join option with which this node warns of a new cluster beside an archive with data. */
@@ -459,9 +459,9 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     this.calls = new TypedCalls(group, gatewayOf<unknown>(this), clock) as CallsTo<Machine>;
     this.memory?.serve(group);
     this.overview.serve(group);
-    const lastOpen = {
+    const lastStart = {
       heard: ({ type }: GroupEvent) => {
-        if (type === 'configuration') this.#directory.lastOpen?.update(this.online, group.status());
+        if (type === 'configuration') this.#directory.lastStart?.update(this.online, group.status());
       },
     };
     this.checkpoints = store === null ? null : servedCheckpoints(group, store, platform);
@@ -472,12 +472,12 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     void broadcastEvents(group.events(), [
       this.overview,
       this.metrics,
-      lastOpen,
+      lastStart,
       ...(archiver ? [archiver] : []),
       ...(schedules ? [schedules] : []),
     ]);
     const removed = this.#readiness.follow(group, clock, (online) => {
-      this.#directory.lastOpen?.update(online, group.status());
+      this.#directory.lastStart?.update(online, group.status());
       events.online(this, online);
     });
     // Leaving is not a failure, so `removed` stays pending after `leave`.

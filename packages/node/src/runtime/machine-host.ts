@@ -11,7 +11,7 @@ import {
 } from '@smalti/core';
 import { KvMachine } from '@smalti/keyspace';
 import { makeDirectory } from '../data-directory/create.ts';
-import type { InRoom } from '../data-directory/disk-full-retry.ts';
+import type { RetryWhileFull } from '../data-directory/disk-full-retry.ts';
 import { NODE_FOLDERS } from '../data-directory/layout.ts';
 import type { MachineOpener } from '../machine/node-machine.ts';
 import { createMachine, markUsed, openMachine } from '../settings/machine-setting.ts';
@@ -52,12 +52,12 @@ export class MachineHost {
    * Runs the opener, if there is one. The data directory must be locked.
    * @throws SmaltiError `MACHINE_FAILED`, `PLUGIN_MISMATCH`, `STORAGE_*`, `ABORTED`.
    */
-  async open(room: InRoom, signal: AbortSignal | undefined): Promise<void> {
+  async open(withSpace: RetryWhileFull, signal: AbortSignal | undefined): Promise<void> {
     const { data, id, machine: opener } = this.#settings;
     if (typeof opener !== 'object') return;
     this.#temporary = data === '' ? await mkdtemp(join(tmpdir(), 'smalti-machine-')) : null;
     const directory = this.#temporary ?? join(data, NODE_FOLDERS.machineState);
-    await room(() => makeDirectory(directory, "the state machine's directory"));
+    await withSpace(() => makeDirectory(directory, "the state machine's directory"));
     const aborted = () =>
       new SmaltiError('ABORTED', 'the start was aborted while the state machine was being opened');
     if (signal?.aborted) throw abortedError();

@@ -1,9 +1,9 @@
 import type { Logger } from '@smalti/core';
 import type { JoinOptions, Platform } from '@smalti/raft';
-import { refuseGivenUp } from '../data-directory/abandoned-marker.ts';
+import { refuseAbandoned } from '../data-directory/abandoned-marker.ts';
 import { checkDirectory } from '../data-directory/create.ts';
 import { DiskMeter } from '../data-directory/disk-meter.ts';
-import { LastOpen } from '../data-directory/last-start.ts';
+import { LastStartRecord } from '../data-directory/last-start.ts';
 import { storeId } from '../data-directory/owner.ts';
 import { markRemoved, renewIfRemoved } from '../data-directory/removed-marker.ts';
 import { RestoreMarker } from '../data-directory/restore-marker.ts';
@@ -14,7 +14,7 @@ import type { NodeService } from '../service/node-service.ts';
 import { usesDiscovery } from '../settings/node-settings.ts';
 import { settingName } from '../settings/schema.ts';
 import type { AllSettings } from '../settings/settings.ts';
-import { refuseItself, refuseUnreachable } from './address-checks.ts';
+import { refuseJoiningItself, refuseUnreachable } from './address-checks.ts';
 import type { Shutdown } from './shutdown.ts';
 
 type Owner = Pick<NodeService, 'group' | 'machine'> & { readonly plugins: NodePlugins };
@@ -25,7 +25,7 @@ type Claim = Pick<
 
 /** Checks, claims and measures the data directory of a running node. Each step adds its cleanup to `closers`. */
 export class NodeDirectory {
-  lastOpen: LastOpen | null = null;
+  lastStart: LastStartRecord | null = null;
   diskMeter: DiskMeter | null = null;
   readonly #node: Owner;
   readonly #settings: AllSettings;
@@ -43,24 +43,24 @@ export class NodeDirectory {
     const dataName = settingName(settings, 'data');
     await checkDirectory(settings.data, dataName);
     await refuseUnfinished(settings.data, dataName);
-    await refuseGivenUp(settings.data, dataName);
+    await refuseAbandoned(settings.data, dataName);
     const pinned = settings.ephemeral ? await this.#renew(settings.data) : null;
     await refuseUnreachable(settings, logger);
-    await refuseItself(settings, logger);
+    await refuseJoiningItself(settings, logger);
     return settings.cluster ?? pinned;
   }
 
   /** Runs once the directory is locked against other processes. Returns the join options that follow from how it was last used. */
   async claim({ clock, logger }: Platform): Promise<Claim> {
     const { data, id, listen, resp, http, peers, join, discover } = this.#settings;
-    await refuseGivenUp(data, settingName(this.#settings, 'data'));
+    await refuseAbandoned(data, settingName(this.#settings, 'data'));
     if (listen === '') await storeId(data, id);
     const { machine, plugins } = this.#node;
     const hasPort = listen !== '' || resp !== null || http !== null;
-    const lastOpen = new LastOpen(data, clock, hasPort || !isKeyspace(machine) ? null : machine);
-    this.lastOpen = lastOpen;
-    this.#closers.push(() => lastOpen.close());
-    const { isOriginal, wasPrivate } = await lastOpen.renew(
+    const lastStart = new LastStartRecord(data, clock, hasPort || !isKeyspace(machine) ? null : machine);
+    this.lastStart = lastStart;
+    this.#closers.push(() => lastStart.close());
+    const { isOriginal, wasPrivate } = await lastStart.renew(
       join.length === 0 &&
         !usesDiscovery({ discover, plugins: plugins.given }) &&
         Object.keys(peers).every((peer) => peer === id),

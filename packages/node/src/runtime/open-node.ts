@@ -13,7 +13,7 @@ import { createNode, type Platform, type SmaltiNode } from '@smalti/raft';
 import { MemorySnapshotStore, memoryStore } from '@smalti/storage-memory';
 import type { WsTransport } from '@smalti/transport-ws';
 import type { DirectoryStores } from '../data-directory/directory-stores.ts';
-import type { InRoom } from '../data-directory/disk-full-retry.ts';
+import type { RetryWhileFull } from '../data-directory/disk-full-retry.ts';
 import { otherMachine, recordedMachine, recordMachine } from '../data-directory/machine-record.ts';
 import { KEYSPACE_SIGNATURE } from '../machine/node-machine.ts';
 import type { NodeTls } from '../network/node-tls.ts';
@@ -101,7 +101,7 @@ export interface OpenNode {
 
 /**
  * Opens the data directory, and creates its node. The node closes the transport.
- * @param room runs work that needs disk space, and retries it while the disk is full.
+ * @param withSpace runs work that needs disk space, and retries it while the disk is full.
  * @param progress is called with the bytes of the log read so far, and the total.
  * @throws SmaltiError `STORAGE_*`, `ABORTED`.
  */
@@ -110,7 +110,7 @@ export async function openNode(
   keys: readonly Uint8Array[],
   transport: Transport,
   platform: Platform,
-  room: InRoom,
+  withSpace: RetryWhileFull,
   progress: (done: number, all: number) => void,
   stores: DirectoryStores,
 ): Promise<OpenNode> {
@@ -122,7 +122,7 @@ export async function openNode(
     platform.hasher,
   );
   const wal = settings.listen === '' ? SMALL_WAL : PEER_WAL;
-  const store = await room(() =>
+  const store = await withSpace(() =>
     stores.openLog(platform, { node: toPeerId(settings.id), accept, progress, wal }),
   );
   const node = createNode({ network: toNetworkId(settings.network), platform, store, transport });
@@ -136,10 +136,10 @@ export async function openNode(
     );
   }
   try {
-    await room(() => recordMachine(data, settings.signature));
+    await withSpace(() => recordMachine(data, settings.signature));
     return {
       node,
-      openCheckpoints: () => room(() => stores.openCheckpoints(platform, { ...store.identity, group })),
+      openCheckpoints: () => withSpace(() => stores.openCheckpoints(platform, { ...store.identity, group })),
       group: isFromComment || group === portless ? group : settings.group,
     };
   } catch (error) {

@@ -16,7 +16,7 @@ import { JwtValidator } from '../tickets/jwt-validator.ts';
 import { RemoteKeySet } from '../tickets/remote-key-set.ts';
 import { Access } from './access.ts';
 import type { LoadProtocols, ProtocolServer, ServedSettings } from './protocols.ts';
-import { LiveFiles } from './reloaded-files.ts';
+import { ReloadedFiles } from './reloaded-files.ts';
 
 const NOTHING = Buffer.alloc(0);
 
@@ -34,7 +34,7 @@ export class NodeServers {
   tickets: TicketValidator | null = null;
   /** A warning, with advice, if other machines can use a port without a password; otherwise null. */
   exposed: string | null = null;
-  readonly #files: LiveFiles;
+  readonly #files: ReloadedFiles;
   #keySet: RemoteKeySet | undefined;
   readonly #servers: ProtocolServer[] = [];
   readonly #serverOf: { redis: ProtocolServer | null; http: ProtocolServer | null } = {
@@ -44,7 +44,7 @@ export class NodeServers {
   readonly #ports: ClientPort[] = [];
 
   private constructor(logger: Logger) {
-    this.#files = new LiveFiles(logger);
+    this.#files = new ReloadedFiles(logger);
   }
 
   /** @throws SmaltiError `ADDRESS_IN_USE`, `BAD_OPTION`. Nothing is left open after a failure. */
@@ -80,9 +80,9 @@ export class NodeServers {
     await this.#files.poll(true);
   }
 
-  /** Stops accepting clients, and serves the connected ones until they are disconnected, for at most `mostMs`. */
-  async drain(mostMs: number): Promise<void> {
-    await Promise.all(this.#servers.map((server) => server.drain(mostMs)));
+  /** Stops accepting clients, and serves the connected ones until they are disconnected, for at most `maxMs`. */
+  async drain(maxMs: number): Promise<void> {
+    await Promise.all(this.#servers.map((server) => server.drain(maxMs)));
   }
 
   async close(): Promise<void> {
@@ -146,7 +146,7 @@ function missingProtocols(): never {
   );
 }
 
-async function accessOf(settings: ServedSettings, files: LiveFiles): Promise<Access> {
+async function accessOf(settings: ServedSettings, files: ReloadedFiles): Promise<Access> {
   const { passwords = [], passwordFile: file = null, protectedMode = false } = settings;
   const access = new Access(passwords, protectedMode);
   if (file !== null) {
@@ -160,7 +160,7 @@ async function accessOf(settings: ServedSettings, files: LiveFiles): Promise<Acc
 
 async function ticketValidatorOf(
   settings: ServerSettings,
-  files: LiveFiles,
+  files: ReloadedFiles,
   keySet: RemoteKeySet | undefined,
   logger: Logger,
 ): Promise<TicketValidator | null> {
@@ -208,7 +208,11 @@ function withFailureLog(validator: TicketValidator, logger: Logger): TicketValid
   };
 }
 
-async function tlsOf(settings: ServedSettings, files: LiveFiles, logger: Logger): Promise<NodeTls | null> {
+async function tlsOf(
+  settings: ServedSettings,
+  files: ReloadedFiles,
+  logger: Logger,
+): Promise<NodeTls | null> {
   const { tls: named = null } = settings;
   if (named === null) return null;
   const { certFile, keyFile, optional } = named;

@@ -24,7 +24,7 @@ interface Watched {
 }
 
 /** Reloads files when they change, without a restart. If the new contents are invalid, the previous ones stay in use. */
-export class LiveFiles {
+export class ReloadedFiles {
   readonly #logger: Logger;
   readonly #watched: Watched[] = [];
   #timer: NodeJS.Timeout | null = null;

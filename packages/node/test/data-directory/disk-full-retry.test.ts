@@ -1,6 +1,6 @@
 import { type Logger, SmaltiError, silentLogger } from '@smalti/core';
 import { expect, it } from 'vitest';
-import { whenRoom } from '../../src/data-directory/disk-full-retry.ts';
+import { retryWhileFull } from '../../src/data-directory/disk-full-retry.ts';
 
 /** Returns a task that fails with each of these codes in order and then succeeds. Also returns a record of the waits and messages. */
 function tried(codes: readonly ('STORAGE_FULL' | 'STORAGE_ACCESS')[]) {
@@ -20,7 +20,7 @@ function tried(codes: readonly ('STORAGE_FULL' | 'STORAGE_ACCESS')[]) {
     if (code !== undefined) throw new SmaltiError(code, 'no space is left');
     return 'done';
   };
-  return { waits, warnings, outcome: whenRoom(work, { clock, logger }) };
+  return { waits, warnings, outcome: retryWhileFull(work, { clock, logger }) };
 }
 
 it('waits for free space, and logs that once', async () => {
@@ -40,7 +40,7 @@ it('stops waiting on abort', async () => {
   const given = new AbortController();
   const clock = { setTimer: () => ({ cancel: () => {} }) };
   const work = () => Promise.reject(new SmaltiError('STORAGE_FULL', 'no space is left'));
-  const outcome = whenRoom(work, { clock, logger: silentLogger }, given.signal);
+  const outcome = retryWhileFull(work, { clock, logger: silentLogger }, given.signal);
   given.abort();
   await expect(outcome).rejects.toMatchObject({
     code: 'ABORTED',

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { GroupStatus } from '@smalti/raft';
 import { afterAll, expect, it } from 'vitest';
-import { LastOpen, type LastStart } from '../../src/data-directory/last-start.ts';
+import { type LastStart, LastStartRecord } from '../../src/data-directory/last-start.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'smalti-last-open-'));
 afterAll(() => rmSync(home, { recursive: true, force: true }));
@@ -19,7 +19,7 @@ async function run(data: string, leaseMs: number | null, runsMs = 0): Promise<La
     if (delayMs <= runsMs) fire();
     return { cancel() {} };
   };
-  const record = new LastOpen(
+  const record = new LastStartRecord(
     data,
     { setTimer },
     leaseMs === null ? null : { longestLeaseMs: () => leaseMs },

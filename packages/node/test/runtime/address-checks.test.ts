@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { silentLogger } from '@smalti/core';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { refuseItself, refuseUnreachable } from '../../src/runtime/address-checks.ts';
+import { refuseJoiningItself, refuseUnreachable } from '../../src/runtime/address-checks.ts';
 import type { NodeSettings } from '../../src/settings/settings.ts';
 
 /** No machine has this address, which is reserved for documentation. */
@@ -53,7 +53,7 @@ describe('a node that listens only on loopback', () => {
 });
 
 describe('a joining node', () => {
-  const itself = (changes: Partial<NodeSettings>) => check(changes, refuseItself);
+  const itself = (changes: Partial<NodeSettings>) => check(changes, refuseJoiningItself);
 
   it.each<Partial<NodeSettings>>([
     { join: ['localhost:9001'] },

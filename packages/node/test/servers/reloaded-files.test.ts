@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Logger, silentLogger } from '@smalti/core';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { LiveFiles } from '../../src/servers/reloaded-files.ts';
+import { ReloadedFiles } from '../../src/servers/reloaded-files.ts';
 
 let directory: string;
 let file: string;
-let files: LiveFiles;
+let files: ReloadedFiles;
 let taken: string[];
 let output: string[];
 
@@ -20,7 +20,7 @@ beforeEach(() => {
   const note: Logger['warn'] = (message, fields) => {
     output.push(`${message} ${JSON.stringify(fields)}`);
   };
-  files = new LiveFiles({ ...silentLogger, info: note, warn: note });
+  files = new ReloadedFiles({ ...silentLogger, info: note, warn: note });
 });
 
 afterEach(() => {
