@@ -1,4 +1,4 @@
-import type { NodeParts } from '@smalti/node';
+import type { NodeDeps } from '@smalti/node';
 import { runAdmin } from './admin/run-admin.ts';
 import { runBackup, runVerify } from './backup/run-backup.ts';
 import { runRestore } from './backup/run-restore.ts';
@@ -26,7 +26,7 @@ const NODE_OPTIONS = ['--max-semi-space-size=16', '--v8-pool-size=1'];
  * Runs the `smalti` command with this process's arguments. It takes over the process, which exits soon afterwards. `start` launches its
  * nodes with the script that started this process.
  */
-export async function runCommand(deps: NodeParts): Promise<void> {
+export async function runCommand(deps: NodeDeps): Promise<void> {
   guardStartup();
   const output = standardStreams();
   const [, script = '', ...args] = process.argv;

@@ -28,7 +28,11 @@ export type {
 } from './plugins/kinds.ts';
 export type { PluginStatus } from './plugins/node-plugins.ts';
 export { KvNode, type NodeEvents } from './runtime/kv-node.ts';
-export type { NodeParts } from './runtime/node-deps.ts';
+export type {
+  NodeDeps,
+  /** @deprecated Use `NodeDeps`. */
+  NodeDeps as NodeParts,
+} from './runtime/node-deps.ts';
 export type { LoadProtocols, ProtocolDeps, ProtocolServer, Protocols } from './servers/protocols.ts';
 export type { KvGroup, KvHandle, KvService, KvTracer, NodeService } from './service/node-service.ts';
 export type { ServerLimits } from './settings/schema.ts';

@@ -4,8 +4,8 @@ export { ArchiveMemory } from './archive/archive-memory.ts';
 export { Archiver, type ArchiverDeps } from './archive/archiver.ts';
 export { isS3Url, openArchive } from './archive/open-archive.ts';
 export type { AuditOrder } from './audit/audit-entry.ts';
-export { auditMade } from './audit/audit-log.ts';
-export { giveUp, type Successor, successorOf } from './data-directory/abandoned-marker.ts';
+export { auditCreation } from './audit/audit-log.ts';
+export { markAbandoned, type Successor, successorOf } from './data-directory/abandoned-marker.ts';
 export { checkDirectory, makeDirectory } from './data-directory/create.ts';
 export { DirectoryStores, OtherStore, refuseHeld } from './data-directory/directory-stores.ts';
 export { divergedFiles, divergenceAlarm } from './data-directory/diverged-states.ts';
@@ -20,7 +20,7 @@ export {
   NODE_LOCK,
   showsNodeDirectory,
 } from './data-directory/layout.ts';
-export { contentOf, lockDirectory, type Release } from './data-directory/lock.ts';
+export { listDirectory, lockDirectory, type Release } from './data-directory/lock.ts';
 export { otherMachine, recordedMachine, recordMachine } from './data-directory/machine-record.ts';
 export { findOwner, storeId } from './data-directory/owner.ts';
 export { RestoreMarker } from './data-directory/restore-marker.ts';
@@ -67,14 +67,14 @@ export {
   backupReport,
   backupTrouble,
 } from './peer-queries/backup-report.ts';
-export { FOLLOWED, membersAsLed } from './peer-queries/member-progress.ts';
+export { MEMBER_PROGRESS, membersWithProgress } from './peer-queries/member-progress.ts';
 export { askForWorkers, type ClusterWorkers, workerCountsOf } from './peer-queries/worker-counts.ts';
 export type { Plugins } from './plugins/kinds.ts';
 export { NodePlugins, type PluginStatus } from './plugins/node-plugins.ts';
 export { broadcastEvents } from './runtime/broadcast-events.ts';
 export { KvNode, type NodeEvents } from './runtime/kv-node.ts';
 export { NO_KEY, PORTLESS_ID, PORTLESS_KEY } from './runtime/no-peer-port.ts';
-export type { NodeParts } from './runtime/node-deps.ts';
+export type { NodeDeps } from './runtime/node-deps.ts';
 export { type GroupNaming, groupsNamed, groupsOf } from './runtime/open-node.ts';
 export { type StartStage, startStage } from './runtime/readiness.ts';
 export { servedCheckpoints } from './runtime/served-checkpoints.ts';
@@ -125,7 +125,7 @@ export type {
 export { CONFIG_MODULE, SettingsSource } from './settings/settings-source.ts';
 export { showCommand } from './settings/shell-quoting.ts';
 export { decodeText } from './settings/text-encoding.ts';
-export { oddWordIn, withoutSecrets } from './settings/typing-hints.ts';
+export { findMistypedArgument, withoutSecrets } from './settings/typing-hints.ts';
 export { UsageError } from './settings/usage-error.ts';
 export { CommandTracer } from './telemetry/command-tracer.ts';
 export { openTelemetryOfProcess } from './telemetry/open-telemetry-api.ts';

@@ -8,15 +8,15 @@ import {
   type Member,
   type MemberOptions,
   type MemberSettings,
+  type NodeDeps,
   type NodeEvents,
-  type NodeParts,
   type OpenServers,
   openMember as openMemberWith,
   openServers as openServersWith,
 } from '@smalti/node';
 import { protocols } from './protocols.ts';
 
-export const SERVED: NodeParts = { loadProtocols: async () => protocols };
+export const SERVED: NodeDeps = { loadProtocols: async () => protocols };
 
 /** A node that opens the Redis and HTTP ports named in its settings. */
 export class KvNode extends BaseNode {
@@ -26,7 +26,7 @@ export class KvNode extends BaseNode {
     logger: Logger,
     events: NodeEvents<Machine>,
     signal?: AbortSignal,
-    deps: NodeParts = {},
+    deps: NodeDeps = {},
   ): Promise<BaseNode<Machine>> {
     return BaseNode.start(settings, keys, logger, events, signal, { ...SERVED, ...deps });
   }

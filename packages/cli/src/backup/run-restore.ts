@@ -10,7 +10,7 @@ import {
   versionsOf,
 } from '@smalti/core';
 import {
-  auditMade,
+  auditCreation,
   beginRestore,
   declaredMachine,
   finishRestore,
@@ -101,7 +101,10 @@ export async function runRestore(
     }
     await finishRestore(data);
     const { cluster } = restored.node.founder;
-    await auditMade(data, settings.id, { order: 'restore', detail: `restore ${name} as cluster ${cluster}` });
+    await auditCreation(data, settings.id, {
+      order: 'restore',
+      detail: `restore ${name} as cluster ${cluster}`,
+    });
   } finally {
     for (const release of held) await release();
   }

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { open, readFile, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { SmaltiError } from '@smalti/core';
-import { contentOf, VERSION } from '@smalti/node/internal';
+import { listDirectory, VERSION } from '@smalti/node/internal';
 import { retryFileCall } from '@smalti/platform-node';
 import { FileName, layoutOf, type NodePlace, START_DATA, START_PORT } from './layout.ts';
 
@@ -83,7 +83,7 @@ function parse(directory: string, content: string): Marker {
 
 async function emptyOrForeign(directory: string): Promise<null> {
   // Ignore the files that a crash can leave before the marker file is written.
-  const others = (await contentOf(directory)).filter(
+  const others = (await listDirectory(directory)).filter(
     (name) => name !== FileName.lock && name !== `${FileName.marker}.new`,
   );
   if (others.length === 0) return null;

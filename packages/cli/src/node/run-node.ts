@@ -4,8 +4,8 @@ import {
   type GroupKeys,
   KvNode,
   type LogLevel,
+  type NodeDeps,
   type NodeEvents,
-  type NodeParts,
   openTelemetryOfProcess,
   type ProcessSettings,
   paceCollector,
@@ -39,7 +39,7 @@ type LineWriter = Pick<LogOutput, 'write'>;
 export async function runNodeProcess(
   settings: ProcessSettings,
   keys: GroupKeys,
-  deps: NodeParts,
+  deps: NodeDeps,
 ): Promise<number> {
   const hasPassword = Boolean(settings.passwordFile ?? settings.passwords?.length);
   const warnings = checkEnvironment(process.env, hasPassword);

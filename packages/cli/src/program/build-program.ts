@@ -1,7 +1,7 @@
 import {
   defaultTextOf,
   type Flags,
-  oddWordIn,
+  findMistypedArgument,
   SETTING_ROWS,
   SETTINGS,
   type Setting,
@@ -49,7 +49,7 @@ export function build(args: readonly string[], output: Output, run: Runs): Comma
           .replace(/\.$/, '')
           .replace(/\s*\n\s*/g, ' ');
         // "Unknown option" does not help a user whose flag looks right, so point out any hard-to-see characters.
-        const odd = oddWordIn(args);
+        const odd = findMistypedArgument(args);
         const hint = odd === null ? '' : `; in ${JSON.stringify(odd.word)}: ${odd.why}`;
         const command = program.commands.some((each) => each.name() === args[0]) ? `${args[0]} ` : '';
         write(`smalti: BAD_OPTION ${line.replaceAll('\r', '')}${hint}; see smalti ${command}--help\n`);

@@ -2,11 +2,11 @@ import { realpath } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import {
-  auditMade,
+  auditCreation,
   beginRestore,
   finishRestore,
   type GroupKeys,
-  giveUp,
+  markAbandoned,
   refuseUsed,
   successorOf,
   UsageError,
@@ -128,10 +128,10 @@ async function makeNode(
       await node.close();
     }
     // Mark the old directory as abandoned first, so that nodes can never start in both the old and the new directory.
-    await giveUp(from, { cluster: node.founder.cluster, data });
+    await markAbandoned(from, { cluster: node.founder.cluster, data });
     await finishRestore(data);
     const detail = `abandon the cluster of ${from}, and recover its data as cluster ${node.founder.cluster}`;
-    await auditMade(data, id, { order: 'recover', detail });
+    await auditCreation(data, id, { order: 'recover', detail });
     return node;
   } finally {
     await release();

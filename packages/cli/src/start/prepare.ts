@@ -4,7 +4,7 @@ import { createServer } from 'node:net';
 import { SmaltiError, silentLogger } from '@smalti/core';
 import {
   checkDirectory,
-  contentOf,
+  listDirectory,
   listenOn,
   lockDirectory,
   makeDirectory,
@@ -78,7 +78,7 @@ async function restoredCluster(layout: Layout): Promise<string | null> {
 
 async function nodesWithData({ nodes }: Layout): Promise<NodePlace[]> {
   const found: NodePlace[] = [];
-  for (const node of nodes) if ((await contentOf(node.data).catch(() => [])).length > 0) found.push(node);
+  for (const node of nodes) if ((await listDirectory(node.data).catch(() => [])).length > 0) found.push(node);
   return found;
 }
 

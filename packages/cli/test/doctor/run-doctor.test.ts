@@ -33,8 +33,8 @@ import {
 import { called, machineOf, OLD_CLUSTER, TestCheckpoints } from '@smalti/fixtures/checkpoints';
 import {
   DirectoryStores,
-  giveUp,
   lockDirectory,
+  markAbandoned,
   NODE_LOCK,
   NodePlugins,
   type Plugins,
@@ -232,7 +232,7 @@ describe('smalti doctor', () => {
   );
 
   it('explains a directory that was abandoned or only partly restored', async () => {
-    await giveUp(data, { cluster: 'd4'.repeat(16), data: '/elsewhere' });
+    await markAbandoned(data, { cluster: 'd4'.repeat(16), data: '/elsewhere' });
     const { code, report } = await doctor();
     expect(code).toBe(0);
     expect(report.nodes[0].findings[0].message).toMatch(/its cluster was abandoned: .* in \/elsewhere/);

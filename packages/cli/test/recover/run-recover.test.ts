@@ -33,12 +33,12 @@ import {
 } from '@smalti/core';
 import { called } from '@smalti/fixtures/checkpoints';
 import {
-  giveUp,
   groupsOf,
   KEYSPACE_SIGNATURE,
   KvNode,
   lockDirectory,
   type MemberSettings,
+  markAbandoned,
   NODE_LOCK,
 } from '@smalti/node/internal';
 import { findHolder, nodePlatform, openDisk } from '@smalti/platform-node';
@@ -299,7 +299,7 @@ describe('smalti recover', () => {
 
   it('starts over after an interruption', async () => {
     mkdirSync(join(dir, 'new', 'restore-unfinished'), { recursive: true });
-    await giveUp(settings.data, { cluster: 'one that was not finished', data: join(dir, 'new') });
+    await markAbandoned(settings.data, { cluster: 'one that was not finished', data: join(dir, 'new') });
     await expect(start(join(dir, 'new'))).rejects.toMatchObject({
       code: 'STORAGE_CORRUPT',
       message: expect.stringMatching(/smalti recover/),

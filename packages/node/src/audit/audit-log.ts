@@ -127,7 +127,7 @@ export async function readAudit(directory: string): Promise<readonly AuditEntry[
 }
 
 /** Records in the audit log how a directory was created, before its node first starts. */
-export async function auditMade(
+export async function auditCreation(
   directory: string,
   node: string,
   made: Pick<AuditEntry, 'order' | 'detail'>,

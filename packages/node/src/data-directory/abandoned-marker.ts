@@ -18,7 +18,7 @@ const UNKNOWN: Successor = { cluster: 'unknown', data: 'unknown' };
  * Durably marks a directory as superseded by another cluster. Its other contents are unchanged.
  * @throws SmaltiError `STORAGE_ACCESS`.
  */
-export async function giveUp(directory: string, { cluster, data }: Successor): Promise<void> {
+export async function markAbandoned(directory: string, { cluster, data }: Successor): Promise<void> {
   try {
     const text = `${JSON.stringify({ cluster, data: resolve(data) })}\n`;
     await writeFile(join(directory, NODE_FILES.abandoned), text, { mode: 0o644, flush: true });

@@ -28,7 +28,7 @@ export async function lockDirectory(directory: string, name: string, user: strin
  * Lists a directory, except for the lock files, which are always empty. A missing directory gives an empty list.
  * @throws SmaltiError `STORAGE_ACCESS`.
  */
-export async function contentOf(directory: string, setting = '--data'): Promise<readonly string[]> {
+export async function listDirectory(directory: string, setting = '--data'): Promise<readonly string[]> {
   if ((await lstat(directory).catch(() => null)) === null) return [];
   const disk = await openDisk(directory, { create: false });
   return await new Promise((resolve, reject) => {

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { IDENTITY_FILE, UNFINISHED_IDENTITY_FILE } from '@smalti/core/steps';
 import { syncFolder } from '@smalti/platform-node';
 import { NODE_FILES, NODE_FOLDERS, NODE_LOCK } from './layout.ts';
-import { contentOf, lockDirectory } from './lock.ts';
+import { listDirectory, lockDirectory } from './lock.ts';
 
 /** The names that are not moved aside. */
 const STAYS: ReadonlySet<string> = new Set([
@@ -35,7 +35,7 @@ export async function renewIfRemoved(data: string): Promise<string | null> {
   if ((await clusterIn(data)) === null) return clusterIn(aside);
   const release = await lockDirectory(data, NODE_LOCK, 'a node');
   try {
-    const names = (await contentOf(data)).filter((name) => !STAYS.has(name));
+    const names = (await listDirectory(data)).filter((name) => !STAYS.has(name));
     await rm(aside, { recursive: true, force: true });
     await mkdir(aside, { mode: 0o700 });
     // A log store refuses to initialize a directory that holds other files, unless it finds an unfinished creation there. Writing this

@@ -5,7 +5,7 @@ import { IDENTITY_FILE } from '@smalti/core/steps';
 import { retryFileCall, syncFolder } from '@smalti/platform-node';
 import { isThere } from './create.ts';
 import { NODE_FOLDERS, NODE_LOCK } from './layout.ts';
-import { contentOf, lockDirectory, type Release } from './lock.ts';
+import { listDirectory, lockDirectory, type Release } from './lock.ts';
 
 /* `smalti restore` and `smalti recover` build a data directory before a node starts in it. */
 
@@ -28,14 +28,14 @@ export async function refuseUnfinished(data: string, setting = '--data'): Promis
  * @throws SmaltiError `STORAGE_LOCKED`, `STORAGE_FOREIGN`.
  */
 export async function refuseUsed(data: string): Promise<void> {
-  const found = await contentOf(data);
+  const found = await listDirectory(data);
   // Report a directory in use before checking its content. Do not create a lock file in a directory that has none.
   if (found.includes(NODE_LOCK)) await (await lockDirectory(data, NODE_LOCK, USER))();
   await refuseContent(data);
 }
 
 async function refuseContent(data: string): Promise<void> {
-  const names = (await contentOf(data)).filter((name) => name !== NODE_LOCK);
+  const names = (await listDirectory(data)).filter((name) => name !== NODE_LOCK);
   if (names.length === 0 || (await isUnfinished(data))) return;
   const shown = names.slice(0, 3).join(', ');
   const text = `is not empty (it contains ${shown}): a new node needs an empty directory, and existing data is never overwritten`;
@@ -62,7 +62,7 @@ export async function beginRestore(data: string): Promise<Unfinished> {
     const log = join(data, NODE_FOLDERS.unfinishedRestore);
     await mkdir(log, { recursive: true, mode: 0o700 });
     await syncFolder(data);
-    for (const name of await contentOf(data))
+    for (const name of await listDirectory(data))
       if (name !== NODE_FOLDERS.unfinishedRestore && name !== NODE_LOCK)
         await rm(join(data, name), { recursive: true });
     for (const name of await readdir(log)) await rm(join(log, name), { recursive: true });
@@ -76,7 +76,7 @@ export async function beginRestore(data: string): Promise<Unfinished> {
 /** Turns the directory into a node's data directory. Its contents must be durable and closed, and its lock must still be held. */
 export async function finishRestore(data: string): Promise<void> {
   const log = join(data, NODE_FOLDERS.unfinishedRestore);
-  const names = (await contentOf(log)).filter((name) => name !== NODE_LOCK);
+  const names = (await listDirectory(log)).filter((name) => name !== NODE_LOCK);
   // Move the `identity` file last: without it, the other files do not count as a log.
   for (const name of names.filter((each) => each !== IDENTITY_FILE))
     await retryFileCall(() => rename(join(log, name), join(data, name)));

@@ -5,7 +5,7 @@ import { defaultIdIn, storedId } from '../data-directory/owner.ts';
 import type { CallsTo } from '../gateway/typed-calls.ts';
 import { type AnyGroup, type GroupOf, isKeyspace } from '../machine/node-machine.ts';
 import { KvNode } from '../runtime/kv-node.ts';
-import type { NodeParts } from '../runtime/node-deps.ts';
+import type { NodeDeps } from '../runtime/node-deps.ts';
 import { UsageError } from '../settings/usage-error.ts';
 import type { MemberOptions } from './generated/options.ts';
 import { keysOf, memberSettings } from './member-options.ts';
@@ -25,7 +25,7 @@ export type Member<Machine extends AnyStateMachine = KvMachine> = KvNode<Machine
  */
 export async function openMember<Machine extends AnyStateMachine = KvMachine>(
   options: Partial<MemberOptions>,
-  deps: NodeParts = {},
+  deps: NodeDeps = {},
 ): Promise<Member<Machine>> {
   try {
     return await startMember(options, deps);
@@ -39,7 +39,7 @@ export async function openMember<Machine extends AnyStateMachine = KvMachine>(
 
 async function startMember<Machine extends AnyStateMachine>(
   options: Partial<MemberOptions>,
-  deps: NodeParts,
+  deps: NodeDeps,
 ): Promise<Member<Machine>> {
   const data: unknown = Reflect.get(Object(options), 'data');
   const [id, owner] = typeof data === 'string' ? await Promise.all([storedId(data), defaultIdIn(data)]) : [];

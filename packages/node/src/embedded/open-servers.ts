@@ -2,7 +2,7 @@ import type { KvMachine } from '@smalti/keyspace';
 import { type LoggerLike, toLogger } from '@smalti/platform-node';
 import { NodeMetrics } from '../metrics/node-metrics.ts';
 import { broadcastEvents } from '../runtime/broadcast-events.ts';
-import type { NodeParts } from '../runtime/node-deps.ts';
+import type { NodeDeps } from '../runtime/node-deps.ts';
 import { OnlineTracker } from '../runtime/online-tracker.ts';
 import { NodeServers } from '../servers/node-servers.ts';
 import type { KvGroup, KvService, KvTraffic } from '../service/node-service.ts';
@@ -42,7 +42,7 @@ export interface OpenServers {
 export async function openServers(
   held: HeldGroup,
   given: LoggedServers,
-  deps: NodeParts,
+  deps: NodeDeps,
 ): Promise<OpenServers> {
   const source = SettingsSource.ofOptions(given, (setting) => setting.server ?? setting === SETTINGS.logger);
   const settings = optionSettings(source, given);

@@ -3,7 +3,7 @@ import type { AuditEntry } from '../audit/audit-entry.ts';
 import { isKeyspace } from '../machine/node-machine.ts';
 import { ANSWER_TIMEOUT_MS, parseAnswer } from '../peer-queries/answers.ts';
 import { ARCHIVE_REPORT, archiveReport, backupReport } from '../peer-queries/backup-report.ts';
-import { encodeMemberProgress, FOLLOWED } from '../peer-queries/member-progress.ts';
+import { encodeMemberProgress, MEMBER_PROGRESS } from '../peer-queries/member-progress.ts';
 import { PING, RoundTrips } from '../peer-queries/round-trips.ts';
 import { WORKERS, workerCountsOf } from '../peer-queries/worker-counts.ts';
 import type { KvGroup, KvOverview, NodeService } from '../service/node-service.ts';
@@ -50,7 +50,7 @@ export class ClusterOverview implements KvOverview {
     group.questions.answerBy((question) => {
       const text = Buffer.from(question).toString();
       if (text === PING) return NOTHING;
-      if (text === FOLLOWED) return encodeMemberProgress(group.status());
+      if (text === MEMBER_PROGRESS) return encodeMemberProgress(group.status());
       if (text === ARCHIVE_REPORT) return Buffer.from(JSON.stringify(archiveReport(this.#service)));
       const { machine } = this.#service;
       if (text.startsWith(`${WORKERS} `) && isKeyspace(machine))

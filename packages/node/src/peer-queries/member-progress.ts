@@ -8,8 +8,8 @@ const FIELDS = ['id', 'incarnation', 'heard', 'heardMs', 'match', 'lag'] as cons
 type MemberProgress = Pick<Member, (typeof FIELDS)[number]>;
 
 /** The request with which a node asks its leader for the fields in `MemberProgress`. */
-export const FOLLOWED = 'smalti followed members 1';
-const QUESTION = Buffer.from(FOLLOWED);
+export const MEMBER_PROGRESS = 'smalti followed members 1';
+const QUESTION = Buffer.from(MEMBER_PROGRESS);
 
 /** Encodes the leader's answer; null if this node is not the leader. */
 export function encodeMemberProgress({ role, members }: GroupStatus): Uint8Array | null {
@@ -21,7 +21,7 @@ export function encodeMemberProgress({ role, members }: GroupStatus): Uint8Array
  * Returns the members, including the status fields that only the leader knows. It works on any node. If the leader does not answer, it
  * returns this node's own data.
  */
-export async function membersAsLed(
+export async function membersWithProgress(
   group: Pick<AnyGroup, 'status' | 'questions'>,
 ): Promise<readonly Member[]> {
   const { role, leader, members } = group.status();

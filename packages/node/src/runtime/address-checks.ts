@@ -1,6 +1,6 @@
 /** The checks of a node's own addresses that depend on whether its directory is new. */
 import type { Logger } from '@smalti/core';
-import { contentOf } from '../data-directory/lock.ts';
+import { listDirectory } from '../data-directory/lock.ts';
 import { isOwnAddress, isWildcard, unreachable } from '../network/reachability.ts';
 import { settingName } from '../settings/schema.ts';
 import type { AllSettings } from '../settings/settings.ts';
@@ -19,7 +19,7 @@ export async function refuseUnreachable(settings: AllSettings, logger: Logger): 
   if (why === null) return;
   const rule = `${why}: listen on an address that they can reach or on 0.0.0.0, or set ${settingName(settings, 'advertise')}`;
   const name = settingName(settings, 'listen');
-  if ((await contentOf(data, settingName(settings, 'data'))).length === 0)
+  if ((await listDirectory(data, settingName(settings, 'data'))).length === 0)
     throw new UsageError(name, listen, rule);
   logger.warn(`${name} ${listen}: ${rule}`);
 }
@@ -39,7 +39,7 @@ export async function refuseJoiningItself(settings: AllSettings, logger: Logger)
     return;
   const rule = "is this node's own address: give the address of another member";
   const name = settingName(settings, 'join');
-  if ((await contentOf(data, settingName(settings, 'data'))).length === 0)
+  if ((await listDirectory(data, settingName(settings, 'data'))).length === 0)
     throw new UsageError(name, join.join(), rule);
   logger.warn(`${name} ${join.join()}: ${rule}`);
 }

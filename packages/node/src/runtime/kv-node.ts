@@ -47,7 +47,7 @@ import { broadcastEvents } from './broadcast-events.ts';
 import { joinOptions, joinTicketOptions } from './join-options.ts';
 import { MachineHost } from './machine-host.ts';
 import { NO_KEY } from './no-peer-port.ts';
-import type { NodeParts } from './node-deps.ts';
+import type { NodeDeps } from './node-deps.ts';
 import { NodeDirectory } from './node-directory.ts';
 import { type NodeTransport, type OpenNode, openMemoryNode, openNode, openTransport } from './open-node.ts';
 import { awaitedPeers, Readiness, whyWaiting } from './readiness.ts';
@@ -112,7 +112,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   removed: Promise<SmaltiError> = new Promise(() => {});
   readonly plugins: NodePlugins;
   readonly #settings: AllSettings;
-  readonly #deps: NodeParts;
+  readonly #deps: NodeDeps;
   readonly #machineHost: MachineHost;
   readonly #readiness = new Readiness();
   readonly #shutdown = new Shutdown(this, this.#readiness, (maxMs) => this.#servers?.drain(maxMs));
@@ -120,7 +120,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   #servers: NodeServers | null = null;
   #transport: NodeTransport | null = null;
 
-  protected constructor(settings: MemberSettings, deps: NodeParts) {
+  protected constructor(settings: MemberSettings, deps: NodeDeps) {
     const { id, listen, resp, http, plugins } = settings;
     this.#machineHost = new MachineHost(settings);
     this.#shutdown.closers.push(() => this.#machineHost.close());
@@ -204,7 +204,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     logger: Logger,
     events: NodeEvents<Machine>,
     signal?: AbortSignal,
-    deps: NodeParts = {},
+    deps: NodeDeps = {},
   ): Promise<KvNode<Machine>> {
     const node = new KvNode<Machine>(settings, deps);
     // Simulated nodes share no directories or ports with other nodes of the process.

@@ -5,7 +5,7 @@ import type { Plugins } from '../plugins/kinds.ts';
 import type { LoadProtocols } from '../servers/protocols.ts';
 
 /** The dependencies that a program supplies to every node that it starts. */
-export interface NodeParts {
+export interface NodeDeps {
   /** The program's default plugins. The `plugins` setting overrides them, separately for each kind of plugin. */
   readonly plugins?: Plugins;
   /** Required if the node opens a Redis or HTTP port. */

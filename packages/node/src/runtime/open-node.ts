@@ -23,7 +23,7 @@ import { MIN_KEY_BYTES } from '../settings/key-file.ts';
 import { type SettingsOrigin, settingName } from '../settings/schema.ts';
 import type { AllSettings } from '../settings/settings.ts';
 import { noTransport, PORTLESS_KEY } from './no-peer-port.ts';
-import type { NodeParts } from './node-deps.ts';
+import type { NodeDeps } from './node-deps.ts';
 import { BUILT_IN_SIGNATURE } from './sync-strategies.ts';
 
 /** The log of a node without a peer port starts small, because tests and development create many directories and write little. */
@@ -154,7 +154,7 @@ export function openMemoryNode(
   transport: Transport,
   platform: Platform,
   plugins: NodePlugins,
-  stores: NodeParts['memoryStores'],
+  stores: NodeDeps['memoryStores'],
 ): OpenNode {
   const { log: store, checkpoints } = stores?.(platform) ?? {
     log: memoryStore({ ...platform, node: toPeerId(settings.id) }),

@@ -30,7 +30,9 @@ export function unreplacedIn(path: string): string | null {
 }
 
 /** Returns the first argument with a hard-to-see mistake, with possible secrets redacted; null if there is none. */
-export function oddWordIn(args: readonly string[]): { readonly word: string; readonly why: string } | null {
+export function findMistypedArgument(
+  args: readonly string[],
+): { readonly word: string; readonly why: string } | null {
   for (const [i, arg] of args.entries()) {
     const why = /token$/.test(args[i - 1] ?? '') ? null : unseenIn(arg);
     if (why !== null) return { word: withoutSecrets(arg).replace(/=.*/s, '=…'), why };

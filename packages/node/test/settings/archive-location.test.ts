@@ -4,7 +4,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { openArchive } from '../../src/archive/open-archive.ts';
 import { archiveLocation } from '../../src/settings/checks.ts';
 import { checked } from '../../src/settings/flag-values.ts';
-import { oddWordIn } from '../../src/settings/typing-hints.ts';
+import { findMistypedArgument } from '../../src/settings/typing-hints.ts';
 
 const parse = (value: unknown) => checked('--archive', value, archiveLocation);
 
@@ -80,5 +80,5 @@ it('checks a location that has passed no parser', async () => {
 });
 
 it('shows no secret in the hint about a blank', () => {
-  expect(oddWordIn([' s3://key:hidden@b'])?.word).toBe(' s3://***@b');
+  expect(findMistypedArgument([' s3://key:hidden@b'])?.word).toBe(' s3://***@b');
 });

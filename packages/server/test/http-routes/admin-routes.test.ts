@@ -1,5 +1,5 @@
 import { SmaltiError, silentLogger } from '@smalti/core';
-import { ClusterOverview, FOLLOWED } from '@smalti/node/internal';
+import { ClusterOverview, MEMBER_PROGRESS } from '@smalti/node/internal';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { HttpServer } from '../../src/http/http-server.ts';
 import { ADMIN_ROUTES } from '../../src/http-routes/admin/route-table.ts';
@@ -68,10 +68,10 @@ describe('GET /admin/members', () => {
     const reported = { id: 'n2', incarnation: n2, heard: true, heardMs: 9, match: 4, lag: 1 };
     led.says.members.push({ ...reported, bonded: true, address: 'not asked for' });
     new ClusterOverview(fakeService(led)).serve(led);
-    const answer = led.answerer(Buffer.from(FOLLOWED), 'n1' as never);
-    group.answers.set(`n3 ${FOLLOWED}`, Buffer.from(answer ?? []).toString());
+    const answer = led.answerer(Buffer.from(MEMBER_PROGRESS), 'n1' as never);
+    group.answers.set(`n3 ${MEMBER_PROGRESS}`, Buffer.from(answer ?? []).toString());
     expect(await members()).toMatchObject([{ ...reported, bonded: false, address: '10.0.0.2:9001' }]);
-    group.answers.set(`n3 ${FOLLOWED}`, '[7]');
+    group.answers.set(`n3 ${MEMBER_PROGRESS}`, '[7]');
     expect(await members()).toMatchObject([{ heard: false }]);
   });
 

@@ -1,6 +1,6 @@
 import type { ClientSocket } from '@smalti/client/internal';
 import { onAbort } from '@smalti/core';
-import type { NodeParts, ProtocolDeps, ProtocolServer } from '@smalti/node/internal';
+import type { NodeDeps, ProtocolDeps, ProtocolServer } from '@smalti/node/internal';
 import {
   ClientConnection,
   type ClientContext,
@@ -17,14 +17,14 @@ export class TestEndpoint implements ProtocolServer {
   readonly boundTo = '127.0.0.1';
   readonly counts = { connections: 0, accepted: 0, refused: 0, requests: 0 };
   readonly #deps: ProtocolDeps;
-  readonly #ports: NonNullable<NodeParts['ports']>;
+  readonly #ports: NonNullable<NodeDeps['ports']>;
   readonly #connections = new Set<ClientConnection>();
   #context: ClientContext | null = null;
   #isDraining = false;
   /** Ends the wait of `drain`. */
   #drained: (() => void) | null = null;
 
-  constructor(deps: ProtocolDeps, ports: NonNullable<NodeParts['ports']>) {
+  constructor(deps: ProtocolDeps, ports: NonNullable<NodeDeps['ports']>) {
     this.#deps = deps;
     this.#ports = ports;
   }

@@ -5,7 +5,7 @@ import {
   isKeyspace,
   keysOf,
   memberSettings,
-  type NodeParts,
+  type NodeDeps,
   type Protocols,
 } from '@smalti/node/internal';
 import { toLogger } from '@smalti/platform-node';
@@ -36,7 +36,7 @@ export interface TestNodeConfig {
   /** Further servers and the script interpreter. */
   readonly protocols?: Partial<Protocols>;
   /** A simulated heap. Without it, the node has no memory limit. */
-  readonly heap?: NodeParts['heap'];
+  readonly heap?: NodeDeps['heap'];
 }
 
 /** One lifetime of a node. */
@@ -120,7 +120,7 @@ export class TestNode {
   }
 
   /** Opens the stores, with the data that the last process has made durable. */
-  openStores(platform: Parameters<NonNullable<NodeParts['memoryStores']>>[0]): Stores {
+  openStores(platform: Parameters<NonNullable<NodeDeps['memoryStores']>>[0]): Stores {
     const earlier = this.#stores;
     this.#stores = {
       log: memoryStore({ ...platform, node: toPeerId(this.id), ...(earlier && { data: earlier.log.data }) }),

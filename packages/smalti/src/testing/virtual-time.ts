@@ -1,6 +1,6 @@
 import { preloadCron } from '@smalti/collections/cron';
 import type { Clock, Timer } from '@smalti/core';
-import type { NodeParts } from '@smalti/node';
+import type { NodeDeps } from '@smalti/node';
 import { type SimNode, type SimProcess, Simulation } from '@smalti/simulator';
 import { ProcessContext } from './process-context.ts';
 
@@ -152,7 +152,7 @@ export class VirtualTime {
   }
 
   /** Returns the ports of the node's current process. They start the simulation when they schedule an event. */
-  portsOf({ process, ports: { clock, scheduler, random } }: SimNode): NonNullable<NodeParts['ports']> {
+  portsOf({ process, ports: { clock, scheduler, random } }: SimNode): NonNullable<NodeDeps['ports']> {
     const woken = <T>(scheduled: T): T => {
       this.wake();
       return scheduled;

@@ -1,5 +1,5 @@
 import { memberKey, type PeerId, type SmaltiError } from '@smalti/core';
-import { type AnyGroup, byName, membersAsLed, type NodeService } from '@smalti/node/internal';
+import { type AnyGroup, byName, membersWithProgress, type NodeService } from '@smalti/node/internal';
 import type { GroupStatus, MemberChange } from '@smalti/raft';
 import type { Context } from 'hono';
 import { callerOf } from '../../http-requests/admin-token.ts';
@@ -182,7 +182,7 @@ async function sendMembers(context: Context<HttpEnv>, group: AnyGroup): Promise<
 }
 
 async function membersView(of: AnyGroup): Promise<Record<string, unknown>> {
-  const known = await membersAsLed(of);
+  const known = await membersWithProgress(of);
   const { id, role, leader, term, group, cluster, committed, targetVoters } = of.status();
   const members = known.toSorted((a, b) => byName(a.id, b.id));
   return { id, role, leader, term, group, cluster, committed: committed.index, targetVoters, members };
