@@ -18,7 +18,7 @@ import { preload } from './virtual-globals.ts';
 const REPLY_TIMEOUT_MS = 15_000;
 
 // The server's and the interpreter's code is loaded now, because a run must not wait for real I/O.
-await preload('@smalti/server', 'resp/index');
+await preload('@smalti/server', 'resp/resp-server');
 await protocols.scripts?.(silentLogger);
 
 /** The part of a `net.Socket` that the server uses. */
