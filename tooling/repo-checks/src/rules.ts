@@ -164,6 +164,10 @@ export const pastPorts: readonly string[] = [
 export const style = {
   /** Names of files and folders under src, without extensions. */
   name: /^[a-z0-9]+(-[a-z0-9]+)*$/,
-  /** The only star export that an `index.ts` may have. Its target names the types of the typed API for three packages. */
-  sharedExports: /^export type \* from '(\.\/types\.ts|@smalti\/collections\/types)';$/,
+  /** The only star exports in an `index.ts`, by file. Their target names the types of the typed API for all three packages. */
+  starExports: new Map([
+    ['packages/collections/src/index.ts', "export type * from './types.ts';"],
+    ['packages/client/src/index.ts', "export type * from '@smalti/collections/types';"],
+    ['packages/smalti/src/index.ts', "export type * from '@smalti/collections/types';"],
+  ]),
 } as const;

@@ -20,7 +20,7 @@ export function checkIndexes(repository: Repository): Violation[] {
     .filter(({ path }) => path.endsWith('/index.ts') && !path.startsWith('tooling/'))
     .flatMap((file) =>
       parse(file)
-        .notReExports.filter((line) => !style.sharedExports.test(file.text.split('\n')[line - 1] ?? ''))
+        .notReExports.filter((line) => file.text.split('\n')[line - 1] !== style.starExports.get(file.path))
         .map((line) => ({ path: file.path, line, message: 'an index.ts only re-exports, by name' })),
     );
 }

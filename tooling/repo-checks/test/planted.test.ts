@@ -193,7 +193,7 @@ describe('style', () => {
 
   it.each([
     `export * from './term.ts';`,
-    `export type * from './term.ts';`,
+    `export type * from './types.ts';`,
     `export * as terms from './term.ts';`,
     `export const a = 1;`,
     `import './term.ts';`,
