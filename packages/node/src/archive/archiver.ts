@@ -1,4 +1,4 @@
-import { type ArchiveClient, type ArchiveUploader, type LogSource, partsOf } from '@smalti/backup';
+import { type ArchiveClient, type ArchiveUploader, chunkSourceOf, type LogSource } from '@smalti/backup';
 import {
   backoffMs,
   type ClusterId,
@@ -364,7 +364,7 @@ export class Archiver {
     try {
       return await uploader.upload({
         manifest,
-        parts: partsOf(checkpoints.store),
+        parts: chunkSourceOf(checkpoints.store),
         signal,
         pace,
         leadMs: this.#calendar.leadMs(),

@@ -1,4 +1,4 @@
-import { ArchiveClient, ArchiveUploader, DEFAULT_RETENTION, LogUploader, partArchive } from '@smalti/backup';
+import { ArchiveClient, ArchiveUploader, chunkArchive, DEFAULT_RETENTION, LogUploader } from '@smalti/backup';
 import {
   type AnyStateMachine,
   type CheckpointArchive,
@@ -66,7 +66,7 @@ export class NodeArchive {
       maxGapMs: Math.min(this.#everyMs, DAY_MS) + GAP_TOLERANCE_MS,
       warn: (message) => logger.warn(message),
     });
-    const source = partArchive(new ArchiveClient(archive, platform, CATCH_UP_ATTEMPTS));
+    const source = chunkArchive(new ArchiveClient(archive, platform, CATCH_UP_ATTEMPTS));
     this.parts = {
       open: async (...args) => {
         const chunks = await source.open(...args);

@@ -1,6 +1,6 @@
 import { type FileHandle, open, readdir, rename, rm, statfs } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { partsOf, writeArchive } from '@smalti/backup';
+import { chunkSourceOf, writeBackup } from '@smalti/backup';
 import { type Manifest, type PartName, SmaltiError, type SnapshotStore, type Timer } from '@smalti/core';
 import { syncFolder } from '@smalti/platform-node';
 import type { DivergedStateSaver, Platform } from '@smalti/raft';
@@ -128,10 +128,10 @@ export class DivergedStates implements DivergedStateSaver {
     // Restoring the file makes this the agreed state of a new cluster, and `verify` and `restore` accept no other.
     const content = {
       manifest: { ...manifest, agreed: true },
-      parts: partsOf(this.#store),
+      parts: chunkSourceOf(this.#store),
       hasher: this.#ports.hasher,
     };
-    for await (const piece of writeArchive(content)) {
+    for await (const piece of writeBackup(content)) {
       signal.throwIfAborted();
       await file.writeFile(piece);
     }

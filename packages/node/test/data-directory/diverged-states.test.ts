@@ -11,7 +11,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { verifyArchive } from '@smalti/backup';
+import { verifyBackup } from '@smalti/backup';
 import {
   CheckpointCutter,
   cursor,
@@ -85,7 +85,7 @@ it('writes a private backup, whose alarm survives a restart and ends when the fi
     length: bytes.length,
     read: async (at: number, n: number) => bytes.subarray(at, at + n),
   };
-  expect((await verifyArchive(source, { hasher })).manifest.root).toBe(manifest.root);
+  expect((await verifyBackup(source, { hasher })).manifest.root).toBe(manifest.root);
   expect(statSync(file).mode & 0o077).toBe(0);
 
   const restarted = await open();

@@ -1,5 +1,5 @@
 import { type IncomingMessage, request } from 'node:http';
-import { verifyArchive } from '@smalti/backup';
+import { verifyBackup } from '@smalti/backup';
 import { THOROUGH } from '@smalti/config/thorough';
 import { until } from '@smalti/config/until';
 import { SmaltiError, silentLogger } from '@smalti/core';
@@ -38,7 +38,7 @@ function ask(query = '', bearer: string | null = token): Promise<Response> {
 async function verified(response: Response) {
   const bytes = new Uint8Array(await response.arrayBuffer());
   const read = (offset: number, length: number) => Promise.resolve(bytes.slice(offset, offset + length));
-  return await verifyArchive({ name: 'answer', length: bytes.length, read }, { hasher: nodeHasher });
+  return await verifyBackup({ name: 'answer', length: bytes.length, read }, { hasher: nodeHasher });
 }
 
 /** Opens a response that is not read until the test resumes it. */

@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { until } from '@smalti/config/until';
 import type { ArchiveStatus } from '@smalti/node/internal';
 import { expect, it } from 'vitest';
-import { writeBackup } from '../../processes/archive-of.ts';
 import { Cluster, QUICK } from '../../processes/cluster.ts';
 import type { ClusterNode } from '../../processes/cluster-node.ts';
 import { http } from '../../processes/http.ts';
 import { Operator } from '../../processes/operator.ts';
+import { writeSampleBackup } from '../../processes/sample-backup.ts';
 
 /** Writes a key, and waits until the age of the last backup shows that the archive has it. */
 async function writeAndBackUp(cluster: Cluster, key: string): Promise<void> {
@@ -41,7 +41,7 @@ it('an operator who follows the printed commands gets the data back, on three vo
   const [first, second, third] = cluster.nodes as [ClusterNode, ClusterNode, ClusterNode];
   // The old cluster comes from a backup file, which saves the seconds for which a bootstrap listens.
   const file = join(cluster.directory, 'old.backup');
-  await writeBackup(file, 10);
+  await writeSampleBackup(file, 10);
   const place = ['--id', 'n1', '--data', first.place.data, '--listen', first.listen];
   await operator.does('restore', file, ...place, '--key-file', cluster.keyFile);
   first.launch();

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
-import { verifyArchive } from '@smalti/backup';
+import { verifyBackup } from '@smalti/backup';
 import { until } from '@smalti/config/until';
 import { nodeHasher } from '@smalti/platform-node';
 import { connectSmalti } from 'smalti/client';
@@ -36,7 +36,7 @@ async function machineSectionOf(path: string) {
     return buffer.subarray(0, bytesRead);
   };
   const source = { name: path, length: (await file.stat()).size, read };
-  const { root } = await verifyArchive(source, { hasher: nodeHasher });
+  const { root } = await verifyBackup(source, { hasher: nodeHasher });
   return root.sections.find(({ name }) => name === 'machine');
 }
 

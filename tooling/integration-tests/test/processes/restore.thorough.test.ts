@@ -5,8 +5,8 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { freePorts } from '@smalti/config/free-port';
 import { until } from '@smalti/config/until';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { writeBackup } from '../../processes/archive-of.ts';
 import { Program, runToEnd } from '../../processes/program.ts';
+import { writeSampleBackup } from '../../processes/sample-backup.ts';
 
 let directory: string;
 let backup: string;
@@ -17,7 +17,7 @@ beforeAll(async () => {
   backup = join(directory, 'a.backup');
   keyFile = join(directory, 'group.key');
   writeFileSync(keyFile, `${'k'.repeat(32)}\n`, { mode: 0o600 });
-  await writeBackup(backup, 10_000);
+  await writeSampleBackup(backup, 10_000);
 });
 
 afterAll(() => rmSync(directory, { recursive: true, force: true }));

@@ -7,9 +7,9 @@ import { freeBase } from '@smalti/config/free-port';
 import { needs } from '@smalti/config/requirements';
 import { until } from '@smalti/config/until';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { writeBackup } from '../../processes/archive-of.ts';
 import { Namespaces } from '../../processes/namespaces.ts';
 import { killAll, Program, runToEnd } from '../../processes/program.ts';
+import { writeSampleBackup } from '../../processes/sample-backup.ts';
 
 const NODE_22 = join(import.meta.dirname, '../../../node-22/node_modules/.bin/node');
 
@@ -51,7 +51,7 @@ describe('H35: a volume that two containers share', needs('namespaces'), () => {
     expect([second.code, refusal(second.said)]).toEqual([1, [expect.stringMatching(inUse)]]);
 
     const backup = join(directory, 'a.backup');
-    await writeBackup(backup, 10);
+    await writeSampleBackup(backup, 10);
     const into = ['--data', data, '--id', 'n1', '--listen', '127.0.0.1:9', '--key-file', keyFile];
     const restore = await runToEnd(['restore', backup, ...into], run(1, 'restore'));
     expect([restore.code, refusal(restore.said)]).toEqual([1, [expect.stringMatching(inUse)]]);

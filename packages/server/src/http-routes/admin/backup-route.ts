@@ -1,4 +1,4 @@
-import { partsOf, writeArchive } from '@smalti/backup';
+import { chunkSourceOf, writeBackup } from '@smalti/backup';
 import { decodeRoot, isSnapshotStateMachine, type Logger, type Manifest, SmaltiError } from '@smalti/core';
 import type { KvCheckpoints, NodeService } from '@smalti/node/internal';
 import type { Context } from 'hono';
@@ -90,7 +90,7 @@ async function sendBackup(
 
 /** Returns the milliseconds since the group time of a checkpoint. */
 async function ageOf(manifest: Manifest, { store }: KvCheckpoints, service: NodeService): Promise<number> {
-  const [root] = await partsOf(store).get([manifest.root]);
+  const [root] = await chunkSourceOf(store).get([manifest.root]);
   if (root == null) {
     throw new HttpError(
       404,
@@ -136,7 +136,7 @@ function streamBackupFile(
   const { store, clock, hasher } = checkpoints;
   const until = (): number => clock.now() + STALL_MS;
   const lease = store.lease(manifest.root, until());
-  const pieces = writeArchive({ manifest, parts: partsOf(store), hasher });
+  const pieces = writeBackup({ manifest, parts: chunkSourceOf(store), hasher });
   reading.set(checkpoints, (reading.get(checkpoints) ?? 0) + 1);
   let stalled = clock.setTimer(STALL_MS, () => {});
   let ended = false;

@@ -1,5 +1,5 @@
 import { writeFileSync } from 'node:fs';
-import { writeArchive } from '@smalti/backup';
+import { writeBackup } from '@smalti/backup';
 import {
   CheckpointCutter,
   cursor,
@@ -14,7 +14,7 @@ import {
 import { nodeHasher } from '@smalti/platform-node';
 
 /** Writes a backup of a fictitious group with `keys` keys of 1 KiB each. */
-export async function writeBackup(file: string, keys: number): Promise<void> {
+export async function writeSampleBackup(file: string, keys: number): Promise<void> {
   const items = Array.from({ length: keys }, (_, i) => ({
     key: textCodec.encode(`\u0001key ${String(i).padStart(8, '0')}`),
     // A value without expiry is a zero byte followed by the data.
@@ -39,7 +39,6 @@ export async function writeBackup(file: string, keys: number): Promise<void> {
   const manifest = { anchor: root.anchor, root: name, format: root.format.version, bytes, agreed: true };
   const get = (names: readonly PartName[]) => Promise.resolve(names.map((each) => parts.get(each) ?? null));
   const pieces: Uint8Array[] = [];
-  for await (const piece of writeArchive({ manifest, parts: { get }, hasher: nodeHasher }))
-    pieces.push(piece);
+  for await (const piece of writeBackup({ manifest, parts: { get }, hasher: nodeHasher })) pieces.push(piece);
   writeFileSync(file, Buffer.concat(pieces));
 }
