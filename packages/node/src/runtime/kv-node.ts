@@ -55,8 +55,6 @@ import { servedCheckpoints } from './served-checkpoints.ts';
 import { Shutdown, STOPPING_NODE } from './shutdown.ts';
 import { WatchedLeases } from './watched-leases.ts';
 
-const NODE_PORTS = { clock: nodeClock, random: nodeRandom };
-
 /** A no-op replacement for the metrics, used if nothing can read them. */
 const NO_METRICS: Pick<NodeMetrics, keyof NodeMetrics> = {
   all: [],
@@ -92,6 +90,9 @@ export interface Telemetry {
  */
 export class KvNode<Machine extends AnyStateMachine = KvMachine> implements NodeService<Machine> {
   node: KvService['node'];
+  readonly electionMinMs: number | undefined;
+  readonly notifyKeyspaceEvents: string | undefined;
+  readonly sentinelNames: readonly string[] | undefined;
   group: GroupOf<Machine> | null = null;
   readonly scheduler = new NodeScheduler();
   checkpoints: KvService['checkpoints'] = null;
@@ -101,6 +102,8 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   readonly overview = new ClusterOverview(this);
   readonly times = new CommandTimes();
   metrics: NodeMetrics = NO_METRICS as NodeMetrics;
+  /** The clock and the randomness that the node runs on. */
+  readonly ports: Pick<Platform, 'clock' | 'random'>;
   rehearsal: KvRehearsal | null = null;
   tracer: KvTracer | null = null;
   audit: AuditLog | null = null;
@@ -121,32 +124,19 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   #transport: NodeTransport | null = null;
 
   protected constructor(settings: MemberSettings, deps: NodeDeps) {
-    const { id, listen, resp, http, plugins } = settings;
+    const { id, listen, resp, http, timing, plugins } = settings;
     this.#machineHost = new MachineHost(settings);
     this.#shutdown.closers.push(() => this.#machineHost.close());
+    this.electionMinMs = timing.electionMinMs;
+    this.notifyKeyspaceEvents = settings.notifyKeyspaceEvents;
+    this.sentinelNames = settings.sentinelNames;
     this.#settings = settings;
     serviceSettings.set(this, settings);
     this.#deps = deps;
+    this.ports = deps.ports ?? { clock: nodeClock, random: nodeRandom };
     this.#directory = new NodeDirectory(this as NodeService & this, settings, this.#shutdown.closers);
     this.plugins = new NodePlugins(deps.plugins, plugins);
     this.node = { id, version: VERSION, listen, resp: resp ?? '', http: http ?? '' };
-  }
-
-  get electionMinMs(): number | undefined {
-    return this.#settings.timing.electionMinMs;
-  }
-
-  get notifyKeyspaceEvents(): string | undefined {
-    return this.#settings.notifyKeyspaceEvents;
-  }
-
-  get sentinelNames(): readonly string[] | undefined {
-    return this.#settings.sentinelNames;
-  }
-
-  /** The clock and the randomness that the node runs on. */
-  get ports(): Pick<Platform, 'clock' | 'random'> {
-    return this.#deps.ports ?? NODE_PORTS;
   }
 
   get machine(): Machine {
