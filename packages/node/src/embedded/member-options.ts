@@ -39,7 +39,9 @@ export function memberSettings(
   const discovers = usesDiscovery(common);
   const joins = common.join.length > 0 || discovers;
   // A process that joins may come back with another host name or address. Processes that bootstrap know each other by their addresses.
-  const { id: stored = storedId, damage } = joins && (common.id ?? storedId) === undefined ? owner : {};
+  const takesOwnerId = joins && (common.id ?? storedId) === undefined;
+  if (takesOwnerId) requireData();
+  const { id: stored = storedId, damage } = takesOwnerId ? owner : {};
   const address = common.advertise ?? listen;
   if (damage !== undefined && !discovers && isWildcard(address)) throw damage;
   const ownId = common.id ?? stored ?? (discovers && isWildcard(address) ? hostId() : undefined);

@@ -78,3 +78,7 @@ it('reports a damaged identity file if the node has no other id, and otherwise l
   ]);
   expect(await ofOptions(joining)).toBe('10.0.0.1-9001');
 });
+
+it('reports a missing data directory before the id that it could have held', () => {
+  expect(() => memberSettings({ listen: '[::]:9001', join: ['10.0.0.2:9001'] })).toThrow('data: is missing');
+});
