@@ -10,14 +10,13 @@ export { checkDirectory, makeDirectory } from './data-directory/create.ts';
 export { DirectoryStores, OtherStore, refuseHeld } from './data-directory/directory-stores.ts';
 export { divergedFiles, divergenceAlarm } from './data-directory/diverged-states.ts';
 export {
-  DIVERGED_FILE,
   HELD_LOCK_FILE,
-  isCheckpointFile,
   isLogFile,
-  isNodeFile,
+  NODE_CONTENTS,
   NODE_FILES,
   NODE_FOLDERS,
   NODE_LOCK,
+  type OwnContents,
   showsNodeDirectory,
 } from './data-directory/layout.ts';
 export { listDirectory, lockDirectory, type Release } from './data-directory/lock.ts';

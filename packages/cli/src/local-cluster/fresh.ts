@@ -1,33 +1,21 @@
 import { lstat, readdir, rm, rmdir, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import {
-  DIVERGED_FILE,
   HELD_LOCK_FILE,
-  isCheckpointFile,
-  isLogFile,
-  isNodeFile,
   lockDirectory,
+  NODE_CONTENTS,
   NODE_FILES,
   NODE_FOLDERS,
   NODE_LOCK,
+  type OwnContents,
   type Release,
 } from '@smalti/node/internal';
 import { retryFileCall } from '@smalti/platform-node';
 import { FileName, logName, nodeId } from './layout.ts';
 import type { Marker } from './marker.ts';
 
-/** The folders in a node's directory, each with the test for its own files. */
-const FOLDERS = new Map<string, (name: string) => boolean>([
-  [NODE_FOLDERS.checkpoints, isCheckpointFile],
-  [NODE_FOLDERS.diverged, (name) => DIVERGED_FILE.test(name)],
-]);
-
-/** A log store refuses to start over among leftovers, so the node's own files go too, except two markers that `start` never writes. */
-function isRemovable(name: string): boolean {
-  return (
-    isLogFile(name) || (isNodeFile(name) && !isNodeFile(name, [NODE_FILES.removed, NODE_FILES.abandoned]))
-  );
-}
+/** These markers keep a node from starting on the data beside them. They are removed last, because a run may be interrupted. */
+const REMOVED_LAST: readonly string[] = [NODE_FILES.abandoned, NODE_FOLDERS.unfinishedRestore];
 
 /**
  * Removes only the files that `start` and its nodes created, by name. Other files stay, and links are not followed. The marker file, which
@@ -38,7 +26,10 @@ function isRemovable(name: string): boolean {
  */
 export async function removeMade(directory: string, { nodes }: Marker): Promise<string[]> {
   const ids = Array.from({ length: nodes }, (_, at) => nodeId(at + 1));
-  const kept = await whileLocked(directory, ids, () => removeNodeData(directory, ids));
+  const kept: string[] = [];
+  await whileLocked(directory, ids, async () => {
+    for (const id of ids) kept.push(...(await removeOwn(directory, id, NODE_CONTENTS, HELD_LOCK_FILE)));
+  });
   for (const id of ids) {
     const folder = join(directory, id);
     if (await isFolder(folder)) {
@@ -69,22 +60,24 @@ async function whileLocked<T>(directory: string, ids: readonly string[], work: (
   }
 }
 
-/** Removes the logs and checkpoints of the nodes, and returns the paths of other files in their directories. */
-async function removeNodeData(directory: string, ids: readonly string[]): Promise<string[]> {
-  const kept: string[] = [];
-  for (const id of ids) {
-    // Only the state machine knows the names of its files.
-    const state = join(directory, id, NODE_FOLDERS.machineState);
-    if ((await isFolder(join(directory, id))) && (await isFolder(state)))
-      await rm(state, { recursive: true });
-    for (const [folder, isOwn] of FOLDERS)
-      for (const name of await removeStore(join(directory, id, folder), isOwn))
-        kept.push(join(id, folder, name));
-    for (const name of await removeStore(join(directory, id), isRemovable, HELD_LOCK_FILE)) {
-      // The files left in those folders have already been added to the list.
-      if (!FOLDERS.has(name)) kept.push(join(id, name));
-    }
+/** Removes the node's own contents of `folder`, except the file `held`. Returns the other paths. All paths are relative to `root`. */
+async function removeOwn(root: string, folder: string, own: OwnContents, held?: string): Promise<string[]> {
+  const path = join(root, folder);
+  const found = await lstat(path).catch(() => null);
+  if (found === null) return [];
+  if (!found.isDirectory()) return [folder];
+  if (own === 'all') {
+    await rm(path, { recursive: true });
+    return [];
   }
+  const kept: string[] = [];
+  const names = (await readdir(path)).filter((name) => name !== held);
+  for (const name of names.sort((a, b) => REMOVED_LAST.indexOf(a) - REMOVED_LAST.indexOf(b))) {
+    const inner = own.ownFolder?.(name);
+    if (inner !== undefined) kept.push(...(await removeOwn(root, join(folder, name), inner)));
+    else if (!own.isOwnFile(name) || !(await removeFile(join(path, name)))) kept.push(join(folder, name));
+  }
+  await removeIfEmpty(path);
   return kept;
 }
 
@@ -94,25 +87,6 @@ async function removeIfEmpty(folder: string): Promise<void> {
 
 async function isFolder(path: string): Promise<boolean> {
   return (await lstat(path).catch(() => null))?.isDirectory() ?? false;
-}
-
-/** Removes the files of a store, except `held`, and returns the names of the files that do not belong to the store. */
-async function removeStore(
-  directory: string,
-  isOwn: (name: string) => boolean,
-  held?: string,
-): Promise<string[]> {
-  const found = await lstat(directory).catch(() => null);
-  if (found === null) return [];
-  if (!found.isDirectory()) return ['.'];
-  const kept: string[] = [];
-  for (const name of await readdir(directory)) {
-    if (name === held) continue;
-    if (isOwn(name) && (await removeFile(join(directory, name)))) continue;
-    kept.push(name);
-  }
-  await removeIfEmpty(directory);
-  return kept;
 }
 
 /** Removes a file. Returns false if the path exists and is not a regular file. */

@@ -16,6 +16,8 @@ import { join } from 'node:path';
 import { freeBase } from '@smalti/config/free-port';
 import {
   lockDirectory,
+  NODE_FILES,
+  NODE_FOLDERS,
   NODE_LOCK,
   RestoreMarker,
   type StartSettings,
@@ -225,8 +227,13 @@ describe('preparing smalti start', () => {
 describe('--fresh', () => {
   it('removes what smalti start created, and starts over', async () => {
     madeGroup(3);
-    for (const name of ['audit.jsonl', 'archive.json', 'restored', 'node-id', 'last-open'])
-      writeFileSync(join(data, 'n1', name), 'x');
+    const { lostAndFound: _, ...folders } = NODE_FOLDERS;
+    for (const node of [join(data, 'n1'), join(data, 'n1', folders.beforeRemoval)]) {
+      for (const name of Object.values(folders)) mkdirSync(join(node, name));
+      for (const name of Object.values(NODE_FILES).flatMap((file) => [file, `${file}.new`]))
+        writeFileSync(join(node, name), 'x');
+      writeFileSync(join(node, folders.unfinishedRestore, 'identity'), 'x');
+    }
     const { made, kept, layout } = await prepare(await settingsOf({ fresh: true, nodes: 1 }));
     expect({ made, kept }).toEqual({ made: true, kept: [] });
     const names = ['.smalti-start.lock', 'admin.token', 'cluster.json', 'group.key', 'start.lock'];
@@ -275,19 +282,35 @@ describe('--fresh', () => {
     madeGroup(3);
     const elsewhere = join(dir, 'elsewhere');
     mkdirSync(elsewhere);
-    writeFileSync(join(elsewhere, 'identity'), 'precious');
+    mkdirSync(join(elsewhere, 'checkpoints'));
+    for (const name of ['identity', 'checkpoints/identity']) writeFileSync(join(elsewhere, name), 'precious');
+    symlinkSync(elsewhere, join(data, 'n3', 'restore-unfinished'));
+    for (const name of ['before-removal', 'lost+found']) mkdirSync(join(data, 'n1', name));
+    writeFileSync(join(data, 'n1', 'before-removal', 'notes.txt'), 'precious');
     rmSync(join(data, 'n2'), { recursive: true });
     symlinkSync(elsewhere, join(data, 'n2'));
     writeFileSync(join(data, 'notes.txt'), 'precious');
     writeFileSync(join(data, 'n1', 'notes.txt'), 'precious');
     mkdirSync(join(data, 'n3', 'wal-0000000002.log'));
     expect(await removeMade(data, { nodes: 3, cluster: null })).toEqual([
+      'n1/before-removal/notes.txt',
+      'n1/lost+found',
       'n1/notes.txt',
       'n2',
       'n3/wal-0000000002.log',
+      'n3/restore-unfinished',
     ]);
     expect(readdirSync(data).sort()).toEqual(['n1', 'n2', 'n3', 'notes.txt']);
-    expect(readdirSync(elsewhere)).toEqual(['identity']);
+    expect(readdirSync(elsewhere)).toEqual(['checkpoints', 'identity']);
+  });
+
+  it('comes to the markers that prevent a start only after the data', async () => {
+    madeGroup(1);
+    // Each of these is of the wrong type, so it is kept, and the result shows the order.
+    for (const name of ['given-up', 'wal-0000000002.log']) mkdirSync(join(data, 'n1', name));
+    writeFileSync(join(data, 'n1', 'restore-unfinished'), 'x');
+    const kept = await removeMade(data, { nodes: 1, cluster: null });
+    expect(kept).toEqual(['n1/wal-0000000002.log', 'n1/given-up', 'n1/restore-unfinished']);
   });
 
   it('can be repeated after an interruption', async () => {

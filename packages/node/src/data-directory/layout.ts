@@ -63,10 +63,29 @@ export function isLogFile(name: string): boolean {
   );
 }
 
-/** Returns true for a file that belongs in the folder of the checkpoints, whichever store wrote it. */
-export function isCheckpointFile(name: string): boolean {
-  return chunkFiles.includes(name) || name.startsWith(PLUGIN_FILES.checkpointStore) || isOfAnyStore(name);
-}
+/** Describes what belongs to the node in one folder: everything, or the files and folders with certain names. */
+export type OwnContents =
+  | 'all'
+  | { isOwnFile(name: string): boolean; ownFolder?(name: string): OwnContents | undefined };
+
+/** Describes all that a node and its stores may write in the data directory. */
+export const NODE_CONTENTS: OwnContents = {
+  isOwnFile: (name) => isLogFile(name) || isNodeFile(name),
+  ownFolder: (name) => Object.entries(FOLDER_CONTENTS).find(([folder]) => folder === name)?.[1],
+};
+
+/** The type demands a row for each of `NODE_FOLDERS`. */
+const FOLDER_CONTENTS: Record<(typeof NODE_FOLDERS)[keyof typeof NODE_FOLDERS], OwnContents | undefined> = {
+  [NODE_FOLDERS.checkpoints]: {
+    isOwnFile: (name) =>
+      chunkFiles.includes(name) || name.startsWith(PLUGIN_FILES.checkpointStore) || isOfAnyStore(name),
+  },
+  [NODE_FOLDERS.machineState]: 'all',
+  [NODE_FOLDERS.diverged]: { isOwnFile: (name) => DIVERGED_FILE.test(name) },
+  [NODE_FOLDERS.beforeRemoval]: NODE_CONTENTS,
+  [NODE_FOLDERS.unfinishedRestore]: 'all',
+  [NODE_FOLDERS.lostAndFound]: undefined,
+};
 
 /** Returns true for a name that shows that a directory is a node's, even if the directory is damaged or unfinished. */
 export function showsNodeDirectory(name: string): boolean {
