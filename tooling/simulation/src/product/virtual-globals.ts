@@ -1,4 +1,5 @@
 import { getEventListeners } from 'node:events';
+import { InvariantError } from '@smalti/core';
 import type { Scheduled } from '@smalti/simulator';
 import type { World } from './world.ts';
 
@@ -36,10 +37,13 @@ export async function withVirtualGlobals<T>({ sim }: World, work: () => Promise<
   // Node.js keeps a combined signal alive while it has listeners. Those of a killed process would keep the whole run in memory.
   const [any, signals] = [AbortSignal.any, [] as AbortSignal[]];
   AbortSignal.any = (sources) => signals[signals.push(any(sources)) - 1] as AbortSignal;
+  const { prepareStackTrace } = Error;
+  Error.prepareStackTrace = formatStack;
   try {
     return await work();
   } finally {
     Object.assign(globalThis, real);
+    Error.prepareStackTrace = prepareStackTrace;
     AbortSignal.any = any;
     for (const signal of signals)
       for (const each of getEventListeners(signal, 'abort'))
@@ -47,6 +51,15 @@ export async function withVirtualGlobals<T>({ sim }: World, work: () => Promise<
     [Date.now, performance.now, process.nextTick] = [dateNow, performanceNow, nextTick];
     for (const run of immediates) setImmediate(run);
   }
+}
+
+/**
+ * A failed job stores its error's stack in the log, so a run would depend on the paths and line numbers of the sources. Only errors that
+ * indicate a bug keep their frames.
+ */
+function formatStack(error: Error, frames: readonly NodeJS.CallSite[]): string {
+  const isBug = [TypeError, ReferenceError, InvariantError].some((kind) => error instanceof kind);
+  return [String(error), ...(isBug ? frames : [])].join('\n    at ');
 }
 
 /** Loads a module that a package imports on demand. A run must not wait for real I/O, or it would not replay. */
