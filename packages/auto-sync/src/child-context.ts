@@ -1,4 +1,4 @@
-import { behind, SmaltiError, type SyncContext } from '@smalti/core';
+import { prependHeader, SmaltiError, type SyncContext } from '@smalti/core';
 import type { ChildMessage, Machine } from './child.ts';
 
 /** The context members that sync sessions and sync providers have in common. The outer context is the one that auto-sync itself receives. */
@@ -68,7 +68,7 @@ export function childContext<Cx extends Outer>(outer: Cx, child: number, life: L
     feedCommand: (entry: { readonly command: unknown } | { readonly bytes: Uint8Array }) => {
       // Anything other than a Uint8Array is passed on for the runtime to reject.
       const isOurs = 'bytes' in entry && entry.bytes instanceof Uint8Array;
-      const fed = isOurs ? { bytes: behind(Uint8Array.of(child), entry.bytes) } : entry;
+      const fed = isOurs ? { bytes: prependHeader(Uint8Array.of(child), entry.bytes) } : entry;
       return Reflect.apply(Reflect.get(outer, 'feedCommand') as (fed: unknown) => unknown, outer, [fed]);
     },
     get log() {

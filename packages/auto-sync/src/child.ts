@@ -1,10 +1,10 @@
 import {
   type AnyStateMachine,
-  behind,
   type Codec,
   checkedCodec,
   isThenable,
   type Logger,
+  prependHeader,
   type Settled,
   type StateSync,
   synchronous,
@@ -55,7 +55,7 @@ export function childCodec(strategies: readonly AnyStrategy[], version: number):
     return codec;
   };
   return {
-    encode: ({ child, message }) => behind(Uint8Array.of(child), codecOf(child).encode(message)),
+    encode: ({ child, message }) => prependHeader(Uint8Array.of(child), codecOf(child).encode(message)),
     decode: (bytes) => {
       const child = bytes[0];
       return { child: child as number, message: codecOf(child).decode(bytes.subarray(1)) };

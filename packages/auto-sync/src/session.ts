@@ -6,8 +6,8 @@ import {
   type SessionPoll,
   type Settled,
   SmaltiError,
+  type SyncCloseContext,
   type SyncCost,
-  type SyncFarewell,
   type SyncSession,
   type SyncSessionContext,
   wrongResult,
@@ -112,7 +112,7 @@ export class AutoSyncSession implements SyncSession<Machine, ChildMessage> {
     else atOnce(way.strategy, 'completed', way.session.completed(own, outcome, way.cx));
   }
 
-  close(closeContext: SyncFarewell<ChildMessage>): void {
+  close(closeContext: SyncCloseContext<ChildMessage>): void {
     for (const way of this.#ways) close(way, closeContext);
     this.#ways = [];
   }
@@ -199,7 +199,7 @@ function costOf(way: Way, cx: Context): SyncCost | null {
   }
 }
 
-function close({ life, strategy, session, child }: Way, closeContext: SyncFarewell<ChildMessage>): void {
+function close({ life, strategy, session, child }: Way, closeContext: SyncCloseContext<ChildMessage>): void {
   if (life.over) return;
   life.over = true;
   let isValid = true;

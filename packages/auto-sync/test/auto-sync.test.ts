@@ -6,8 +6,8 @@ import {
   type SessionPoll,
   SmaltiError,
   type StoreCallback,
+  type SyncCloseContext,
   type SyncCost,
-  type SyncFarewell,
   type SyncProviderContext,
   type SyncSession,
   type SyncSessionContext,
@@ -37,7 +37,7 @@ class Scripted {
   last: string | null = null;
   throws = false;
   cannotBegin = false;
-  farewell: SyncFarewell<string> | null = null;
+  farewell: SyncCloseContext<string> | null = null;
 
   constructor(name: string, wireVersions = { min: 1, max: 1 }) {
     this.name = name;
@@ -138,130 +138,132 @@ const failed = (why: string): SessionPoll => ({ failed: new SmaltiError('CANNOT_
 
 describe('a session', () => {
   it('chooses the cheapest strategy once all have estimated their cost, and logs why', () => {
-    const [log, parts] = [new Scripted('log'), new Scripted('parts')];
-    const { poll, lines } = session(log, parts);
+    const [log, snapshot] = [new Scripted('log'), new Scripted('snapshot')];
+    const { poll, lines } = session(log, snapshot);
     log.cost = costs(900);
     expect(poll()).toBe('pending');
-    expect([log.polls, parts.polls]).toEqual([0, 0]);
-    parts.cost = costs(300);
+    expect([log.polls, snapshot.polls]).toEqual([0, 0]);
+    snapshot.cost = costs(300);
     poll();
-    expect([log.polls, parts.polls, log.closed]).toEqual([0, 1, 1]);
-    expect(lines).toEqual(['catching up with parts (parts: about 300 bytes; log: about 900 bytes)']);
+    expect([log.polls, snapshot.polls, log.closed]).toEqual([0, 1, 1]);
+    expect(lines).toEqual(['catching up with snapshot (snapshot: about 300 bytes; log: about 900 bytes)']);
   });
 
   it('chooses the first possible strategy, whatever its cost, with choose: first', () => {
-    const [log, parts] = [new Scripted('log'), new Scripted('parts')];
+    const [log, snapshot] = [new Scripted('log'), new Scripted('snapshot')];
     log.cost = costs(900);
-    parts.cost = costs(300);
-    sessionOf([log, parts], { choose: 'first' }).poll();
-    expect([log.polls, parts.polls]).toEqual([1, 0]);
+    snapshot.cost = costs(300);
+    sessionOf([log, snapshot], { choose: 'first' }).poll();
+    expect([log.polls, snapshot.polls]).toEqual([1, 0]);
     log.cost = cannot('it was pruned');
-    sessionOf([log, parts], { choose: 'first' }).poll();
-    expect([log.polls, parts.polls]).toEqual([1, 1]);
+    sessionOf([log, snapshot], { choose: 'first' }).poll();
+    expect([log.polls, snapshot.polls]).toEqual([1, 1]);
     expect(() => autoSync([log as never], { choose: 'last' as never })).toThrow(/must be cheapest or first/);
   });
 
   it('breaks ties by order, and prefers possible strategies to impossible ones', () => {
-    const [log, parts] = [new Scripted('log'), new Scripted('parts')];
+    const [log, snapshot] = [new Scripted('log'), new Scripted('snapshot')];
     log.cost = costs(300);
-    parts.cost = costs(300);
-    session(parts, log).poll();
-    expect([log.polls, parts.polls]).toEqual([0, 1]);
-    parts.cost = cannot('it was pruned');
-    const { poll, lines } = session(parts, log);
+    snapshot.cost = costs(300);
+    session(snapshot, log).poll();
+    expect([log.polls, snapshot.polls]).toEqual([0, 1]);
+    snapshot.cost = cannot('it was pruned');
+    const { poll, lines } = session(snapshot, log);
     poll();
     expect(log.polls).toBe(1);
-    expect(lines[0]).toContain('parts: it was pruned');
+    expect(lines[0]).toContain('snapshot: it was pruned');
   });
 
   it('waits an election timeout for missing estimates', () => {
-    const [log, parts] = [new Scripted('log'), new Scripted('parts')];
-    const { poll, clock } = session(log, parts);
-    parts.cost = costs(1e9);
+    const [log, snapshot] = [new Scripted('log'), new Scripted('snapshot')];
+    const { poll, clock } = session(log, snapshot);
+    snapshot.cost = costs(1e9);
     clock.at = 499;
     poll();
-    expect(parts.polls).toBe(0);
+    expect(snapshot.polls).toBe(0);
     clock.at = 500;
     poll();
-    expect([log.polls, parts.polls]).toEqual([0, 1]);
+    expect([log.polls, snapshot.polls]).toEqual([0, 1]);
   });
 
   it('falls back when a strategy fails before its install, and finally fails with all reasons', () => {
-    const [log, parts] = [new Scripted('log'), new Scripted('parts')];
+    const [log, snapshot] = [new Scripted('log'), new Scripted('snapshot')];
     log.cost = costs(1);
-    parts.cost = costs(2);
-    const { poll } = session(log, parts);
+    snapshot.cost = costs(2);
+    const { poll } = session(log, snapshot);
     log.answer = failed('pruned everywhere');
     expect(poll()).toBe('again');
-    expect([log.closed, parts.opened]).toEqual([1, 2]);
+    expect([log.closed, snapshot.opened]).toEqual([1, 2]);
     poll();
-    expect(parts.polls).toBe(1);
-    parts.answer = failed('nobody has it');
+    expect(snapshot.polls).toBe(1);
+    snapshot.answer = failed('nobody has it');
     const end = poll() as { failed: SmaltiError };
     expect(end.failed.code).toBe('CANNOT_SYNC');
-    expect(end.failed.message).toBe('log: pruned everywhere; parts: nobody has it');
+    expect(end.failed.message).toBe('log: pruned everywhere; snapshot: nobody has it');
   });
 
   it('falls back when a strategy throws, but not after it has requested an install', () => {
-    const [log, parts] = [new Scripted('log'), new Scripted('parts')];
+    const [log, snapshot] = [new Scripted('log'), new Scripted('snapshot')];
     log.cost = costs(1);
-    parts.cost = costs(2);
+    snapshot.cost = costs(2);
     log.throws = true;
-    const first = session(log, parts);
+    const first = session(log, snapshot);
     expect(first.poll()).toBe('again');
     log.throws = false;
-    parts.cost = costs(0);
-    const second = session(log, parts);
+    snapshot.cost = costs(0);
+    const second = session(log, snapshot);
     second.poll();
-    parts.cx?.install({ at: cursor(1, 5), root: 'x' as never }, () => {});
-    parts.answer = failed('damaged');
-    expect(second.poll()).toMatchObject({ failed: { message: 'parts: damaged' } });
+    snapshot.cx?.install({ at: cursor(1, 5), root: 'x' as never }, () => {});
+    snapshot.answer = failed('damaged');
+    expect(second.poll()).toMatchObject({ failed: { message: 'snapshot: damaged' } });
   });
 
   it('falls back when a strategy returns an invalid poll result', () => {
     // A rejected promise must not end the process either.
     for (const nonsense of ['maybe', undefined, {}, Promise.reject(new Error('late'))]) {
-      const [log, parts] = [new Scripted('log'), new Scripted('parts')];
-      [log.cost, parts.cost] = [costs(1), costs(2)];
-      const { poll } = session(log, parts);
+      const [log, snapshot] = [new Scripted('log'), new Scripted('snapshot')];
+      [log.cost, snapshot.cost] = [costs(1), costs(2)];
+      const { poll } = session(log, snapshot);
       log.answer = nonsense as never;
       expect(poll()).toBe('again');
-      expect([poll(), parts.polls]).toEqual(['pending', 1]);
+      expect([poll(), snapshot.polls]).toEqual(['pending', 1]);
     }
   });
 
   it('falls back when a strategy cannot start, and fails if none can', () => {
-    const [log, parts] = [new Scripted('log'), new Scripted('parts')];
-    [log.cost, parts.cost] = [costs(1), costs(2)];
+    const [log, snapshot] = [new Scripted('log'), new Scripted('snapshot')];
+    [log.cost, snapshot.cost] = [costs(1), costs(2)];
     log.cannotBegin = true;
-    const { poll } = session(log, parts);
-    expect([poll(), parts.polls]).toEqual(['pending', 1]);
-    parts.cannotBegin = true;
-    const message = 'log cannot start: no room; parts cannot start: no room';
-    expect(session(log, parts).poll()).toMatchObject({ failed: { code: 'CANNOT_SYNC', message } });
+    const { poll } = session(log, snapshot);
+    expect([poll(), snapshot.polls]).toEqual(['pending', 1]);
+    snapshot.cannotBegin = true;
+    const message = 'log cannot start: no room; snapshot cannot start: no room';
+    expect(session(log, snapshot).poll()).toMatchObject({ failed: { code: 'CANNOT_SYNC', message } });
 
-    [log.cannotBegin, parts.cannotBegin] = [false, false];
-    const later = session(log, parts);
+    [log.cannotBegin, snapshot.cannotBegin] = [false, false];
+    const later = session(log, snapshot);
     later.poll();
     log.answer = failed('pruned');
-    parts.cannotBegin = true;
-    expect(later.poll()).toMatchObject({ failed: { message: 'log: pruned; parts cannot start: no room' } });
+    snapshot.cannotBegin = true;
+    expect(later.poll()).toMatchObject({
+      failed: { message: 'log: pruned; snapshot cannot start: no room' },
+    });
   });
 
   it('stops calling an abandoned strategy, and revokes its context', () => {
-    const [log, parts] = [new Scripted('log'), new Scripted('parts')];
-    const { poll, pending } = session(log, parts);
+    const [log, snapshot] = [new Scripted('log'), new Scripted('snapshot')];
+    const { poll, pending } = session(log, snapshot);
     const reported: string[] = [];
     log.cx?.log.read(1 as Index, 2 as Index, 10, () => reported.push('read'));
-    parts.cx?.append([], () => reported.push('append'));
+    snapshot.cx?.append([], () => reported.push('append'));
     log.cost = costs(2);
-    parts.cost = costs(1);
+    snapshot.cost = costs(1);
     poll();
     for (const done of pending) done(null);
     expect(reported).toEqual(['append']);
     expect(() => log.cx?.position).toThrow(expect.objectContaining({ code: 'CONTEXT_REVOKED' }));
-    expect(parts.cx?.position).toEqual(cursor(1, 10));
-    expect(parts.cx?.snapshots).toBeNull();
+    expect(snapshot.cx?.position).toEqual(cursor(1, 10));
+    expect(snapshot.cx?.snapshots).toBeNull();
   });
 
   it('is done when the chosen strategy is done', () => {
@@ -275,41 +277,41 @@ describe('a session', () => {
   });
 
   it('H27: lets each strategy send messages from close, whether it is abandoned or the whole session ends', () => {
-    const [log, parts] = [new Scripted('log'), new Scripted('parts')];
-    [log.cost, parts.cost] = [costs(1), costs(2)];
-    [log.last, parts.last] = ['bye', 'farewell'];
-    const { poll, made, sent } = session(log, parts);
+    const [log, snapshot] = [new Scripted('log'), new Scripted('snapshot')];
+    [log.cost, snapshot.cost] = [costs(1), costs(2)];
+    [log.last, snapshot.last] = ['bye', 'farewell'];
+    const { poll, made, sent } = session(log, snapshot);
     expect(poll()).toBe('pending');
     expect(sent).toEqual([{ child: 1, message: 'farewell' }]);
     const revoked = expect.objectContaining({ code: 'CONTEXT_REVOKED' });
-    expect(() => parts.farewell?.sendTo(toPeerId('n2'), 'one word more')).toThrow(revoked);
+    expect(() => snapshot.farewell?.sendTo(toPeerId('n2'), 'one word more')).toThrow(revoked);
     made.close?.({ sendTo: (_, message) => sent.push(message) > 0 });
     made.close?.({ sendTo: (_, message) => sent.push(message) > 0 });
     expect(sent.slice(1)).toEqual([{ child: 0, message: 'bye' }]);
   });
 
   it('routes each event to the right strategy', () => {
-    const [log, parts] = [new Scripted('log'), new Scripted('parts')];
-    const { made, cx, sent, started } = session(parts, log);
+    const [log, snapshot] = [new Scripted('log'), new Scripted('snapshot')];
+    const { made, cx, sent, started } = session(snapshot, log);
     log.cx?.sendTo(toPeerId('n2'), 'hi');
-    parts.cx?.sendTo(toPeerId('n2'), 'ho');
+    snapshot.cx?.sendTo(toPeerId('n2'), 'ho');
     // A child's index follows the order of the strategy names, regardless of the local order of preference.
     expect(sent).toEqual([
       { child: 0, message: 'hi' },
       { child: 1, message: 'ho' },
     ]);
     made.receive({ child: 1, message: 'answer' }, toPeerId('n2'), cx as never);
-    parts.cx?.start(async () => 1, 'work');
+    snapshot.cx?.start(async () => 1, 'work');
     made.completed?.(started[0] as string, { ok: true, value: 1 }, cx as never);
-    expect([log.got, parts.got]).toEqual([[], ['answer', 'completed work']]);
-    expect(parts.cx?.maxMessageBytes).toBe(999);
+    expect([log.got, snapshot.got]).toEqual([[], ['answer', 'completed work']]);
+    expect(snapshot.cx?.maxMessageBytes).toBe(999);
   });
 });
 
 describe('a provider', () => {
   it('routes messages, markers and task results to the right child', () => {
-    const [log, parts] = [new Scripted('log'), new Scripted('parts')];
-    const { sync, cx, fed } = world([parts, log]);
+    const [log, snapshot] = [new Scripted('log'), new Scripted('snapshot')];
+    const { sync, cx, fed } = world([snapshot, log]);
     const provider = sync.createProvider(cx as never);
     expect(provider.receive({ child: 1, message: 'for the provider' }, toPeerId('n2'), cx as never)).toBe(
       true,
@@ -318,16 +320,16 @@ describe('a provider', () => {
     provider.completed?.('0/work', { ok: true, value: 1 }, cx as never);
     provider.marker?.(Uint8Array.of(1, 7, 8), cursor(1, 3), null, cx as never);
     expect(log.got).toEqual(['provider for a session', 'completed work']);
-    expect(parts.got).toEqual(['provider for the provider', 'marker 7,8']);
+    expect(snapshot.got).toEqual(['provider for the provider', 'marker 7,8']);
     expect(fed).toEqual([]);
     provider.close?.();
-    expect([log.closed, parts.closed]).toEqual([1, 1]);
+    expect([log.closed, snapshot.closed]).toEqual([1, 1]);
   });
 
   it('prefixes fed bytes with the child index, and leaves invalid values for the runtime to reject', () => {
     const { cx, fed } = world([new Scripted('log')]);
     const contexts: SyncProviderContext<never, string>[] = [];
-    const strategies = [new Scripted('log'), new Scripted('parts')].map((each) => ({
+    const strategies = [new Scripted('log'), new Scripted('snapshot')].map((each) => ({
       ...each,
       messages: each.messages,
       createProvider: (context: SyncProviderContext<never, string>) => {
@@ -342,23 +344,23 @@ describe('a provider', () => {
   });
 
   it('allows the compaction that all children allow, and abstains if all do', () => {
-    const [log, parts] = [new Scripted('log'), new Scripted('parts')];
-    const { sync, cx } = world([log, parts]);
+    const [log, snapshot] = [new Scripted('log'), new Scripted('snapshot')];
+    const { sync, cx } = world([log, snapshot]);
     const provider = sync.createProvider(cx as never);
     expect(provider.safeToPrunePrefix?.(cx as never)).toBeNull();
-    parts.word = 7 as Index;
+    snapshot.word = 7 as Index;
     expect(provider.safeToPrunePrefix?.(cx as never)).toBe(7);
     log.word = 5 as Index;
     expect(provider.safeToPrunePrefix?.(cx as never)).toBe(5);
   });
 
   it('calls all children even if one throws', () => {
-    const [log, parts] = [new Scripted('log'), new Scripted('parts')];
-    const { sync, cx } = world([log, parts]);
+    const [log, snapshot] = [new Scripted('log'), new Scripted('snapshot')];
+    const { sync, cx } = world([log, snapshot]);
     const provider = sync.createProvider(cx as never);
     log.throws = true;
     expect(() => provider.poll?.(cx as never)).toThrow('planted in log');
-    expect(parts.polls).toBe(1);
+    expect(snapshot.polls).toBe(1);
   });
 });
 

@@ -1,4 +1,4 @@
-import { type PartName, SmaltiError } from '@smalti/core';
+import { type ChunkName, SmaltiError } from '@smalti/core';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { encodeManifest } from '../src/checkpoint/manifest.ts';
@@ -18,9 +18,9 @@ async function problemOf(bytes: Uint8Array): Promise<string> {
   }
 }
 
-async function chunksOfBackup(bytes: Uint8Array): Promise<[PartName, Uint8Array][]> {
+async function chunksOfBackup(bytes: Uint8Array): Promise<[ChunkName, Uint8Array][]> {
   const reader = await BackupReader.open(sourceOf(bytes), hasher);
-  const all: [PartName, Uint8Array][] = [];
+  const all: [ChunkName, Uint8Array][] = [];
   for await (const chunk of reader.parts()) all.push([chunk.name, chunk.bytes]);
   return all;
 }
@@ -28,7 +28,7 @@ async function chunksOfBackup(bytes: Uint8Array): Promise<[PartName, Uint8Array]
 /** Builds a well-formed backup from arbitrary chunks. */
 function forge(
   manifest: Checkpoint['manifest'],
-  chunks: readonly (readonly [PartName, Uint8Array])[],
+  chunks: readonly (readonly [ChunkName, Uint8Array])[],
 ): Uint8Array {
   const head = encodeManifest(manifest);
   const seal = new Seal(head, hasher);
@@ -103,7 +103,7 @@ describe('a backup', () => {
     const big = cut({ machine: items(3000) });
     let asked = 0;
     const chunks = {
-      get: (names: readonly PartName[]) => {
+      get: (names: readonly ChunkName[]) => {
         asked += names.length;
         return chunksIn(big.chunks).get(names);
       },
@@ -190,7 +190,7 @@ describe('a well-formed backup is rejected if it', () => {
       { ...manifest, bytes: manifest.bytes + 1 },
       { ...manifest, anchor: header(43).anchor },
       { ...manifest, format: 2 },
-      { ...manifest, root: chunks[1]?.[0] as PartName },
+      { ...manifest, root: chunks[1]?.[0] as ChunkName },
     ]) {
       expect(await problemOf(forge(wrong, chunks))).toBe('STORAGE_CORRUPT');
     }

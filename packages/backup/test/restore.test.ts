@@ -2,7 +2,7 @@ import {
   type CheckpointRoot,
   cursor,
   encodeRoot,
-  nameOfPart,
+  nameOfChunk,
   type SnapshotStore,
   toClusterId,
   toGroupId,
@@ -30,7 +30,7 @@ const CLUSTER = toClusterId('d4'.repeat(16));
 function found(root: CheckpointRoot): NewCheckpoint {
   const anchor = cursor(1, root.anchor.index);
   const bytes = encodeRoot({ ...root, cluster: CLUSTER, anchor });
-  const name = nameOfPart(bytes, hasher);
+  const name = nameOfChunk(bytes, hasher);
   const all = root.sections.reduce((sum, section) => sum + section.bytes, bytes.length);
   const manifest = { anchor, root: name, format: root.format.version, bytes: all, agreed: true };
   return { manifest, parts: new Map([[name, bytes]]) };

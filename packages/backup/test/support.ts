@@ -2,10 +2,10 @@ import {
   CheckpointCutter,
   type CheckpointFormat,
   type CheckpointHeader,
+  type ChunkName,
   cursor,
   itemSource,
   type Manifest,
-  type PartName,
   type SnapshotItem,
   textCodec,
   toClusterId,
@@ -20,7 +20,7 @@ export const SMALL: CheckpointFormat = { version: 1, minBytes: 256, targetBytes:
 
 export interface Checkpoint {
   readonly manifest: Manifest;
-  readonly chunks: Map<PartName, Uint8Array>;
+  readonly chunks: Map<ChunkName, Uint8Array>;
 }
 
 export function header(index: number, format = SMALL): CheckpointHeader {
@@ -55,14 +55,14 @@ export function cut(
     sections: new Map(Object.entries(sections).map(([name, all]) => [name, itemSource(all)])),
     hasher,
   });
-  const chunks = new Map<PartName, Uint8Array>();
+  const chunks = new Map<ChunkName, Uint8Array>();
   while (cutter.result === null) for (const { name, bytes } of cutter.step(65_536)) chunks.set(name, bytes);
   const { name, bytes } = cutter.result;
   const format = head.format.version;
   return { manifest: { anchor: head.anchor, root: name, format, bytes, agreed: true }, chunks };
 }
 
-export function chunksIn(chunks: ReadonlyMap<PartName, Uint8Array>): ChunkSource {
+export function chunksIn(chunks: ReadonlyMap<ChunkName, Uint8Array>): ChunkSource {
   return { get: (names) => Promise.resolve(names.map((name) => chunks.get(name) ?? null)) };
 }
 

@@ -2,16 +2,16 @@ import { type CallOptions, continuous, Notifier, type ReadConsistency } from '@s
 import { abortedError, DEFAULT_CALL_TIMEOUT_MS, onAbort, SmaltiError } from '@smalti/core';
 import { type Answered, type CallSpec, Calls } from './calls.ts';
 import { StatusReporter } from './connection-status.ts';
-import { Link, type LinkOptions, type Vigilance } from './link.ts';
+import { Link, type LinkOptions, type LivenessTimeouts } from './link.ts';
 import { Mirrors } from './mirrors.ts';
 import type { ClientPlatform } from './platform.ts';
 import type { NodeFrame, Read, Welcome } from './protocol/frames.ts';
 import { Subscriptions } from './subscriptions.ts';
 
-const WHILE_CALLING: Vigilance = { pingMs: 250, failoverMs: 1_500 };
-const WHILE_SUBSCRIBED: Vigilance = { pingMs: 3_000, failoverMs: 2_000 };
+const WHILE_CALLING: LivenessTimeouts = { pingMs: 250, failoverMs: 1_500 };
+const WHILE_SUBSCRIBED: LivenessTimeouts = { pingMs: 3_000, failoverMs: 2_000 };
 /** Proxies close a connection that is idle for 30 to 60 seconds. */
-const WHILE_IDLE: Vigilance = { pingMs: 20_000, failoverMs: 5_000 };
+const WHILE_IDLE: LivenessTimeouts = { pingMs: 20_000, failoverMs: 5_000 };
 const MIN_FAILOVER_MS = 100;
 
 /** A client's connection to a cluster. It outlives the failure of any node. */
@@ -182,7 +182,7 @@ export class Connection {
     credentials.fetcher?.planRenewal(lifeMs, (ticket) => this.renew(ticket));
   }
 
-  #vigilance(): Vigilance {
+  #vigilance(): LivenessTimeouts {
     const isFollowed = this.subscriptions.size > 0 || this.status.hasListeners;
     if (!this.#calls.isBusy) return isFollowed ? WHILE_SUBSCRIBED : WHILE_IDLE;
     const failoverMs = Math.max(MIN_FAILOVER_MS, this.#calls.renewalFailoverMs);

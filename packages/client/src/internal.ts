@@ -4,7 +4,7 @@
  */
 export type { CallKind } from './calls.ts';
 export { Connection } from './connection.ts';
-export { WakefulClock } from './host/host-platform.ts';
+export { SleepAwareClock } from './host/host-platform.ts';
 export type { ClientPlatform, ClientSocket, SocketEvents } from './platform.ts';
 export * from './protocol/frames.ts';
 export * from './protocol/limits.ts';

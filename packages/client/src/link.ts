@@ -21,7 +21,7 @@ export interface LinkOptions {
 }
 
 /** How closely the link watches its node, in milliseconds. */
-export interface Vigilance {
+export interface LivenessTimeouts {
   /** The link pings a node that has been silent for this long. */
   readonly pingMs: number;
   /** The link switches to another node if the current node has not answered a ping, or has had no leader, for this long. */
@@ -42,7 +42,7 @@ export interface LinkEvents {
   distrusted(): void;
   /** Is called at intervals of at most `pingMs`, also while the link is down. */
   tick(): void;
-  vigilance(): Vigilance;
+  vigilance(): LivenessTimeouts;
 }
 
 /** The time limit for opening a socket and receiving the node's welcome message. */

@@ -1,8 +1,8 @@
 import {
+  type ChunkName,
   type Cursor,
   cursor,
   type Manifest,
-  type PartName,
   type SnapshotLease,
   type SnapshotStore,
   type StoreCallback,
@@ -67,8 +67,8 @@ function inMemory(make: Make, abilities = ABILITIES): SnapshotStoreFactory {
           store?.fail();
         },
         async damage(bytes) {
-          for (const part of data?.parts.values() ?? []) {
-            if (Buffer.from(part).equals(bytes)) part[0] = (part[0] as number) ^ 1;
+          for (const chunk of data?.parts.values() ?? []) {
+            if (Buffer.from(chunk).equals(bytes)) chunk[0] = (chunk[0] as number) ^ 1;
           }
         },
         async dispose() {},
@@ -90,7 +90,7 @@ abstract class Broken extends MemorySnapshotStore {
 }
 
 class ReturnsDamaged extends Broken {
-  override get(name: PartName, done: StoreCallback<Uint8Array | null>): void {
+  override get(name: ChunkName, done: StoreCallback<Uint8Array | null>): void {
     const bytes = this.data.parts.get(name);
     if (bytes === undefined) super.get(name, done);
     else this.later(() => done(null, Uint8Array.from(bytes)));
@@ -98,14 +98,14 @@ class ReturnsDamaged extends Broken {
 }
 
 class ReturnsOwnBuffer extends Broken {
-  override get(name: PartName, done: StoreCallback<Uint8Array | null>): void {
+  override get(name: ChunkName, done: StoreCallback<Uint8Array | null>): void {
     const bytes = this.data.parts.get(name) ?? null;
     super.get(name, (error, copy) => done(error, copy === null ? null : bytes));
   }
 }
 
 class ReturnsDamagedNow extends Broken {
-  override getNow(name: PartName): Uint8Array | null {
+  override getNow(name: ChunkName): Uint8Array | null {
     return this.data.parts.get(name) ?? null;
   }
 }
@@ -113,14 +113,14 @@ class ReturnsDamagedNow extends Broken {
 class ReusesReadBuffer extends Broken {
   readonly #buffer = new Uint8Array(65_536);
 
-  override getNow(name: PartName): Uint8Array | null {
+  override getNow(name: ChunkName): Uint8Array | null {
     const bytes = super.getNow(name);
     this.#buffer.set(bytes ?? []);
     return bytes && this.#buffer.subarray(0, bytes.length);
   }
 }
 
-class HidesPartsDuringDrop extends Broken {
+class HidesChunksDuringDrop extends Broken {
   #isDropping = false;
 
   override drop(anchor: Cursor, done: StoreCallback): void {
@@ -131,14 +131,14 @@ class HidesPartsDuringDrop extends Broken {
     });
   }
 
-  override getNow(name: PartName): Uint8Array | null {
+  override getNow(name: ChunkName): Uint8Array | null {
     return this.#isDropping ? null : super.getNow(name);
   }
 }
 
 class TrustsNames extends Broken {
-  override put(parts: ReadonlyMap<PartName, Uint8Array>, done: StoreCallback): void {
-    for (const [name, bytes] of parts) this.data.parts.set(name, bytes);
+  override put(chunks: ReadonlyMap<ChunkName, Uint8Array>, done: StoreCallback): void {
+    for (const [name, bytes] of chunks) this.data.parts.set(name, bytes);
     this.later(() => done(null));
   }
 }
@@ -167,26 +167,26 @@ class NeverCollects extends Broken {
 }
 
 class IgnoresLeases extends Broken {
-  override lease(root: PartName | null): SnapshotLease {
+  override lease(root: ChunkName | null): SnapshotLease {
     return super.lease(root, 0);
   }
 }
 
 class IgnoresReleases extends Broken {
-  override lease(root: PartName | null, untilMs: number): SnapshotLease {
+  override lease(root: ChunkName | null, untilMs: number): SnapshotLease {
     return { ...super.lease(root, untilMs), release: () => {} };
   }
 }
 
 class ForgetsRootless extends Broken {
-  override lease(root: PartName | null, untilMs: number): SnapshotLease {
+  override lease(root: ChunkName | null, untilMs: number): SnapshotLease {
     return super.lease(root, root === null ? 0 : untilMs);
   }
 }
 
 class CallsBackSynchronously extends Broken {
-  override put(parts: ReadonlyMap<PartName, Uint8Array>, done: StoreCallback): void {
-    super.put(parts, () => {});
+  override put(chunks: ReadonlyMap<ChunkName, Uint8Array>, done: StoreCallback): void {
+    super.put(chunks, () => {});
     done(null);
   }
 }
@@ -237,13 +237,13 @@ describe('the snapshot store suite', () => {
   it.each<
     [string, new (...given: ConstructorParameters<typeof MemorySnapshotStore>) => SnapshotStore, string]
   >([
-    ['returns damaged parts', ReturnsDamaged, 'damage'],
+    ['returns damaged chunks', ReturnsDamaged, 'damage'],
     ['returns its own buffers', ReturnsOwnBuffer, 'own-copies'],
-    ['returns damaged parts from getNow', ReturnsDamagedNow, 'get-now-damage'],
+    ['returns damaged chunks from getNow', ReturnsDamagedNow, 'get-now-damage'],
     ['answers getNow after it was closed', ReturnsDamagedNow, 'get-now'],
     ['reuses the buffer of getNow', ReusesReadBuffer, 'get-now-stable'],
-    ['hides parts from getNow during a drop', HidesPartsDuringDrop, 'get-now-collection'],
-    ['trusts any part name', TrustsNames, 'put-misnamed'],
+    ['hides chunks from getNow during a drop', HidesChunksDuringDrop, 'get-now-collection'],
+    ['trusts any chunk name', TrustsNames, 'put-misnamed'],
     ['commits an incomplete checkpoint', CommitsAnything, 'commit-whole'],
     ['keeps the old manifest of a checkpoint', KeepsOldManifest, 'commit'],
     ['never collects', NeverCollects, 'drop'],
@@ -268,9 +268,9 @@ describe('the snapshot store suite', () => {
     const forgetful: Make = (ports) => memory(ports, undefined);
     expect(await failure(forgetful, 'reopen')).toMatch(/snapshot-store\/reopen/);
     class Roomy extends Broken {
-      override put(parts: ReadonlyMap<PartName, Uint8Array>, done: StoreCallback): void {
+      override put(chunks: ReadonlyMap<ChunkName, Uint8Array>, done: StoreCallback): void {
         this.capacity = Number.POSITIVE_INFINITY;
-        super.put(parts, done);
+        super.put(chunks, done);
       }
 
       override fail(): void {}

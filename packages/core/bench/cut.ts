@@ -5,7 +5,7 @@ import { nodeHasher } from '../test/node-hasher.ts';
 // Measures what fraction of a checkpoint's bytes a change rewrites. Each item has 100 bytes, key and value together.
 const items = Number(process.argv[2] ?? 100_000);
 const base = Array.from({ length: items }, (_, i) => item(i));
-const before = cutTree(base).parts;
+const before = cutTree(base).chunks;
 const total = bytesOf(before);
 const hundredth = items / 100;
 
@@ -28,12 +28,12 @@ const changes: Readonly<Record<string, () => ReturnType<typeof item>[]>> = {
 };
 
 const sizes = [...before.values()].filter(([kind]) => kind === 1).map(({ length }) => length);
-console.log(`${items} items, ${total} bytes, ${before.size} parts`);
+console.log(`${items} items, ${total} bytes, ${before.size} chunks`);
 console.log(
   `leaves: ${Math.min(...sizes)} to ${Math.max(...sizes)} bytes, ${Math.round(sizes.reduce((a, b) => a + b) / sizes.length)} on average`,
 );
 for (const [name, change] of Object.entries(changes)) {
-  const bytes = newBytes(before, cutTree(change()).parts);
+  const bytes = newBytes(before, cutTree(change()).chunks);
   console.log(
     `${name.padEnd(34)} ${String(bytes).padStart(10)} bytes ${((100 * bytes) / total).toFixed(2).padStart(6)} %`,
   );

@@ -3,15 +3,18 @@ export {
   CHECKPOINT_VERSION,
   type CheckpointBase,
   CheckpointCutter,
+  type CheckpointCutterOptions,
   type CheckpointFormat,
   type CheckpointHeader,
   type CheckpointOutcome,
-  type CheckpointParts,
   type CheckpointRoot,
+  type ChunkMemory,
+  ChunkPlan,
+  type ChunkPlanOptions,
   type CutCheckpoint,
-  type CutPart,
+  type CutChunk,
   checkFormat,
-  DamagedPart,
+  DamagedChunk,
   DEFAULT_CHECKPOINT_FORMAT,
   decodeFormat,
   decodeMarker,
@@ -22,29 +25,26 @@ export {
   encodeOutcome,
   encodeRoot,
   type ItemSource,
+  isCachedAsVerified,
   isNameOf,
-  isVerified,
   itemSource,
   MAX_ITEM_BYTES,
   MAX_ROOT_BYTES,
   MAX_SECTIONS,
   type Marker,
-  nameOfPart,
+  nameOfChunk,
   openRoot,
-  type PartMemory,
-  PartPlan,
-  type PartPlanParts,
   type PlanBytes,
   type Reach,
   type ReachStep,
-  ReusedPartMemory,
+  ReusedChunkMemory,
   reach,
   SEGMENT_BOUNDS,
   type Section,
   StateSection,
   type Tree,
   TreeBuilder,
-  toPartName,
+  toChunkName,
   verifyCheckpoint,
   type Walk,
   type WalkAnswer,
@@ -96,7 +96,7 @@ export { logOver, type SaveLog } from './building-blocks/storage/log-over.ts';
 export { LogState } from './building-blocks/storage/log-state.ts';
 export {
   Acceptor,
-  type AcceptorParts,
+  type AcceptorDeps,
   type Bond,
   type BondCredentials,
   type BondEvents,
@@ -111,6 +111,7 @@ export {
   encodeHandshake,
   HANDSHAKE_VERSION,
   type HandshakeMessage,
+  type HandshakeResult,
   type HandshakeStep,
   LARGEST_HANDSHAKE_BYTES,
   type Lane,
@@ -119,17 +120,16 @@ export {
   MAX_HANDSHAKE_BYTES,
   type Open,
   Opener,
-  type OpenerParts,
+  type OpenerDeps,
   type PeerIdentity,
   type Prove,
-  type Proven,
   REFUSAL_CODES,
   type Refusal,
-  type RefusalManner,
+  type RefusalOptions,
   type Refuse,
   readRefusal,
   Switchboard,
-  type SwitchboardParts,
+  type SwitchboardDeps,
   type Transport,
   type TransportGroup,
   writeRefusal,
@@ -147,13 +147,13 @@ export { ByteReader, DecodeError, readSafeInteger } from './codec/byte-reader.ts
 export { ByteWriter, writeSafeInteger } from './codec/byte-writer.ts';
 export { bytesCodec, type Codec, decodeTrusted, jsonCodec, textCodec, withoutCopies } from './codec/codec.ts';
 export { compareBytes } from './codec/compare-bytes.ts';
-export { behind, hasRoom, roomyBytes } from './codec/head-room.ts';
+export { allocateWithHeadroom, hasHeadroom, prependHeader } from './codec/head-room.ts';
 export { fromHex, toHex } from './codec/hex.ts';
 export { ownBytes, ownPieces } from './codec/own-bytes.ts';
 export { type ReusableWriter, reusedWriter } from './codec/reused-writer.ts';
 export type { ArchiveObject, ByteRange, CheckpointArchive } from './contracts/archive/checkpoint-archive.ts';
+export type { ArchivedChunks, ChunkArchive, ChunkRead } from './contracts/archive/chunk-archive.ts';
 export type { CommittedLog } from './contracts/archive/committed-log.ts';
-export type { ArchivedParts, PartArchive, PartRead } from './contracts/archive/part-archive.ts';
 export {
   CONTRACTS,
   type ContractName,
@@ -185,7 +185,12 @@ export {
   type StoreIdentity,
   type TermStart,
 } from './contracts/storage/log-store.ts';
-export type { Manifest, PartName, SnapshotLease, SnapshotStore } from './contracts/storage/snapshot-store.ts';
+export type {
+  ChunkName,
+  Manifest,
+  SnapshotLease,
+  SnapshotStore,
+} from './contracts/storage/snapshot-store.ts';
 export type {
   LogView,
   SyncContext,
@@ -195,7 +200,7 @@ export type {
   SyncTiming,
 } from './contracts/sync/contexts.ts';
 export type { ProviderPoll, Settled, SyncProvider } from './contracts/sync/provider.ts';
-export type { SessionPoll, SyncCost, SyncFarewell, SyncSession } from './contracts/sync/session.ts';
+export type { SessionPoll, SyncCloseContext, SyncCost, SyncSession } from './contracts/sync/session.ts';
 export type { Anchor, SnapshotView, SnapshotWriter } from './contracts/sync/snapshots.ts';
 export type {
   AnyStateMachine,
@@ -253,7 +258,7 @@ export {
   readFrames,
 } from './formats/frame.ts';
 export { decodeGenesis, encodeGenesis, type Genesis } from './formats/genesis.ts';
-export { deriveGroupId, type GroupIngredients } from './formats/group-id.ts';
+export { deriveGroupId, type GroupIdInputs } from './formats/group-id.ts';
 export {
   decodeMachineVersion,
   encodeMachineVersion,
@@ -331,3 +336,68 @@ export {
   toNetworkId,
   toPeerId,
 } from './vocabulary/ids.ts';
+
+// Former names, which earlier releases exported.
+
+export {
+  /** @deprecated Use `CheckpointCutterOptions`. */
+  type CheckpointCutterOptions as CheckpointParts,
+  /** @deprecated Use `ChunkMemory`. */
+  type ChunkMemory as PartMemory,
+  /** @deprecated Use `ChunkPlan`. */
+  ChunkPlan as PartPlan,
+  /** @deprecated Use `ChunkPlanOptions`. */
+  type ChunkPlanOptions as PartPlanParts,
+  /** @deprecated Use `CutChunk`. */
+  type CutChunk as CutPart,
+  /** @deprecated Use `DamagedChunk`. */
+  DamagedChunk as DamagedPart,
+  /** @deprecated Use `isCachedAsVerified`. */
+  isCachedAsVerified as isVerified,
+  /** @deprecated Use `nameOfChunk`. */
+  nameOfChunk as nameOfPart,
+  /** @deprecated Use `ReusedChunkMemory`. */
+  ReusedChunkMemory as ReusedPartMemory,
+  /** @deprecated Use `toChunkName`. */
+  toChunkName as toPartName,
+} from './building-blocks/checkpoint/index.ts';
+export type {
+  /** @deprecated Use `AcceptorDeps`. */
+  AcceptorDeps as AcceptorParts,
+  /** @deprecated Use `HandshakeResult`. */
+  HandshakeResult as Proven,
+  /** @deprecated Use `OpenerDeps`. */
+  OpenerDeps as OpenerParts,
+  /** @deprecated Use `RefusalOptions`. */
+  RefusalOptions as RefusalManner,
+  /** @deprecated Use `SwitchboardDeps`. */
+  SwitchboardDeps as SwitchboardParts,
+} from './building-blocks/transport/index.ts';
+export {
+  /** @deprecated Use `allocateWithHeadroom`. */
+  allocateWithHeadroom as roomyBytes,
+  /** @deprecated Use `hasHeadroom`. */
+  hasHeadroom as hasRoom,
+  /** @deprecated Use `prependHeader`. */
+  prependHeader as behind,
+} from './codec/head-room.ts';
+export type {
+  /** @deprecated Use `ArchivedChunks`. */
+  ArchivedChunks as ArchivedParts,
+  /** @deprecated Use `ChunkArchive`. */
+  ChunkArchive as PartArchive,
+  /** @deprecated Use `ChunkRead`. */
+  ChunkRead as PartRead,
+} from './contracts/archive/chunk-archive.ts';
+export type {
+  /** @deprecated Use `ChunkName`. */
+  ChunkName as PartName,
+} from './contracts/storage/snapshot-store.ts';
+export type {
+  /** @deprecated Use `SyncCloseContext`. */
+  SyncCloseContext as SyncFarewell,
+} from './contracts/sync/session.ts';
+export type {
+  /** @deprecated Use `GroupIdInputs`. */
+  GroupIdInputs as GroupIngredients,
+} from './formats/group-id.ts';

@@ -1,17 +1,17 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
+  allocateWithHeadroom,
   ByteReader,
   ByteWriter,
-  behind,
   DecodeError,
   decodeTrusted,
   fromHex,
   jsonCodec,
   ownBytes,
   ownPieces,
+  prependHeader,
   reusedWriter,
-  roomyBytes,
   textCodec,
   toHex,
 } from '../src/index.ts';
@@ -232,15 +232,15 @@ describe('bytes copied for long retention', () => {
 
 describe('a message with headroom', () => {
   it('is not copied when a header is prepended, if the headroom is large enough and unused', () => {
-    const message = roomyBytes(3);
+    const message = allocateWithHeadroom(3);
     message.set([7, 8, 9]);
-    const first = behind(Uint8Array.of(1), message);
-    const second = behind(Uint8Array.of(2, 3), first);
+    const first = prependHeader(Uint8Array.of(1), message);
+    const second = prependHeader(Uint8Array.of(2, 3), first);
     expect([...second]).toEqual([2, 3, 1, 7, 8, 9]);
     expect(second.buffer).toBe(message.buffer);
-    const other = behind(Uint8Array.of(4), message);
+    const other = prependHeader(Uint8Array.of(4), message);
     expect([...other]).toEqual([4, 7, 8, 9]);
-    const long = behind(new Uint8Array(1_000), second);
+    const long = prependHeader(new Uint8Array(1_000), second);
     expect(long.length).toBe(1_006);
     expect([...first, ...second]).toEqual([1, 7, 8, 9, 2, 3, 1, 7, 8, 9]);
   });

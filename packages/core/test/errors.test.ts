@@ -1,5 +1,13 @@
 import { expect, it, vi } from 'vitest';
-import { DecodeError, DiskError, PluginMismatch, RejectCommand, SmaltiError } from '../src/index.ts';
+import {
+  DamagedChunk,
+  DamagedPart,
+  DecodeError,
+  DiskError,
+  PluginMismatch,
+  RejectCommand,
+  SmaltiError,
+} from '../src/index.ts';
 
 const KINDS = { SmaltiError, RejectCommand, PluginMismatch, DecodeError, DiskError };
 
@@ -31,4 +39,9 @@ it('instanceof recognizes the unbranded RejectCommand of release 0.1.0', () => {
     readonly reason = 'NO';
   }
   expect(new Released()).toBeInstanceOf(RejectCommand);
+});
+
+it('instanceof recognizes the error that releases call DamagedPart, under both names', () => {
+  const released = { [Symbol.for('@smalti/DamagedPart')]: true };
+  expect([released instanceof DamagedChunk, released instanceof DamagedPart]).toEqual([true, true]);
 });

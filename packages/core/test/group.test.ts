@@ -8,7 +8,7 @@ import {
   deriveGroupId,
   encodeConfiguration,
   encodeGenesis,
-  type GroupIngredients,
+  type GroupIdInputs,
   keyOf,
   type Member,
   memberId,
@@ -78,14 +78,14 @@ describe('configurations', () => {
 });
 
 describe('group ids', () => {
-  const base: GroupIngredients = {
+  const base: GroupIdInputs = {
     network: toNetworkId('net'),
     key: new Uint8Array(16).fill(7),
     machine: 'example/counter/1',
     strategies: ['log-replay/1', 'snapshot/1'],
     validators: ['v1'],
   };
-  const id = (change: Partial<GroupIngredients> = {}): string =>
+  const id = (change: Partial<GroupIdInputs> = {}): string =>
     deriveGroupId(nodeHasher, { ...base, ...change });
 
   it('are equal for equal inputs in any order', () => {

@@ -7,7 +7,7 @@ export { guardConditions, type KeyWatch } from './machine/key-watch.ts';
 export { type KvContext, KvMachine } from './machine/machine.ts';
 export { MemberScan, MemberScans } from './machine/member-scans.ts';
 export type { NotificationSink } from './machine/notifier.ts';
-export { isQueryNumber, operations } from './machine/operations.ts';
+export { isQueryOpcode, operations } from './machine/operations.ts';
 export { RANDOM_JOB_IDS_SINCE, withRandomJobIds } from './machine/random-job-ids.ts';
 export { downgrade, lighten, needsMemory, needsVersion } from './machine/requirements.ts';
 export {
@@ -45,7 +45,14 @@ export { type KvInteger, parseInteger } from './storage/values/integer.ts';
 export { expiryOf, type KvItem, textOf } from './storage/values/item.ts';
 export { Latin1Writer, latin1Of } from './storage/values/latin1-bytes.ts';
 export { effectiveTerms, type JobTerms, NO_TERMS } from './types/jobs/job-options.ts';
-export { deadIn, type ExpiredLease, idOf, shownId, type TakenJob, takenIn } from './types/jobs/job-record.ts';
+export {
+  decodeDeadJob,
+  decodeTakenJobs,
+  type ExpiredLease,
+  formatJobId,
+  parseJobId,
+  type TakenJob,
+} from './types/jobs/job-record.ts';
 export { jobsKey } from './types/jobs/queue-keys.ts';
 export type { KvExpireIf } from './types/keys/operations.ts';
 export { LOGGED_MESSAGES_SINCE } from './types/keys/publish.ts';
@@ -57,10 +64,37 @@ export {
   waitersKey,
 } from './types/locks/lock-keys.ts';
 export type { LockView } from './types/locks/lock-listing.ts';
-export { kept, scored } from './types/sorted-sets/member.ts';
-export { entryIn } from './types/streams/entry.ts';
+export { decodeScored, encodeScored } from './types/sorted-sets/member.ts';
+export { decodeStreamEntry } from './types/streams/entry.ts';
 export { MAX_SEQUENCE, MAX_STREAM_ID, type StreamId, streamId } from './types/streams/id.ts';
 export { MAX_TRIMMED_BY_ADD, type StreamTrim } from './types/streams/operations.ts';
 export type { BitField } from './types/strings/bit-field.ts';
 export type { BitAction } from './types/strings/bits.ts';
 export type { KvSetIf } from './types/strings/set.ts';
+
+// Former names, which earlier releases exported.
+
+export {
+  /** @deprecated Use `isQueryOpcode`. */
+  isQueryOpcode as isQueryNumber,
+} from './machine/operations.ts';
+export {
+  /** @deprecated Use `decodeDeadJob`. */
+  decodeDeadJob as deadIn,
+  /** @deprecated Use `decodeTakenJobs`. */
+  decodeTakenJobs as takenIn,
+  /** @deprecated Use `formatJobId`. */
+  formatJobId as shownId,
+  /** @deprecated Use `parseJobId`. */
+  parseJobId as idOf,
+} from './types/jobs/job-record.ts';
+export {
+  /** @deprecated Use `decodeScored`. */
+  decodeScored as scored,
+  /** @deprecated Use `encodeScored`. */
+  encodeScored as kept,
+} from './types/sorted-sets/member.ts';
+export {
+  /** @deprecated Use `decodeStreamEntry`. */
+  decodeStreamEntry as entryIn,
+} from './types/streams/entry.ts';

@@ -20,7 +20,7 @@ export {
   varintBytes,
 } from './storage/values/latin1-bytes.ts';
 export { withFallbacks } from './types/fallbacks.ts';
-export { type FailedAttemptView, MAX_TRACE_BYTES, notesIn } from './types/jobs/job-notes.ts';
+export { decodeJobNotes, type FailedAttemptView, MAX_TRACE_BYTES } from './types/jobs/job-notes.ts';
 export {
   effectiveTerms,
   type JobBackoff,
@@ -36,13 +36,13 @@ export {
 } from './types/jobs/job-options.ts';
 export {
   createdAt,
-  deadIn,
+  decodeDeadJob,
+  decodeTakenJobs,
   type ExpiredLease,
-  idOf,
+  formatJobId,
+  parseJobId,
   RANDOM_ID_BYTES,
-  shownId,
   type TakenJob,
-  takenIn,
 } from './types/jobs/job-record.ts';
 export { jobsKey, type QueuePart, queueKey, SCHEDULE_QUEUE_PREFIX } from './types/jobs/queue-keys.ts';
 export {
@@ -69,7 +69,7 @@ export {
   waiterRefreshMs,
   waitersKey,
 } from './types/locks/lock-keys.ts';
-export { runNoteIn } from './types/schedules/run-note.ts';
+export { decodeRunNote } from './types/schedules/run-note.ts';
 export {
   alreadyRunUntil,
   type Correction,
@@ -81,6 +81,7 @@ export {
   MAX_COUNTED_OCCURRENCES,
   MAX_SCHEDULE_VALUE_BYTES,
   type Occurrence,
+  type OccurrenceRange,
   OVERLAPS,
   type Overlap,
   type RunView,
@@ -88,6 +89,36 @@ export {
   type ScheduleView,
   type StoredSchedulePage,
   type StoredScheduleRecord,
-  type Stretch,
 } from './types/schedules/views.ts';
-export { kept, scored } from './types/sorted-sets/member.ts';
+export { decodeScored, encodeScored } from './types/sorted-sets/member.ts';
+
+// Former names, which earlier releases exported.
+
+export {
+  /** @deprecated Use `decodeJobNotes`. */
+  decodeJobNotes as notesIn,
+} from './types/jobs/job-notes.ts';
+export {
+  /** @deprecated Use `decodeDeadJob`. */
+  decodeDeadJob as deadIn,
+  /** @deprecated Use `decodeTakenJobs`. */
+  decodeTakenJobs as takenIn,
+  /** @deprecated Use `formatJobId`. */
+  formatJobId as shownId,
+  /** @deprecated Use `parseJobId`. */
+  parseJobId as idOf,
+} from './types/jobs/job-record.ts';
+export {
+  /** @deprecated Use `decodeRunNote`. */
+  decodeRunNote as runNoteIn,
+} from './types/schedules/run-note.ts';
+export type {
+  /** @deprecated Use `OccurrenceRange`. */
+  OccurrenceRange as Stretch,
+} from './types/schedules/views.ts';
+export {
+  /** @deprecated Use `decodeScored`. */
+  decodeScored as scored,
+  /** @deprecated Use `encodeScored`. */
+  encodeScored as kept,
+} from './types/sorted-sets/member.ts';

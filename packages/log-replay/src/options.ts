@@ -1,4 +1,4 @@
-import { type EntrySettings, type OptionBounds, wholeOptions } from '@smalti/sync-kit';
+import { checkIntegerOptions, type EntrySettings, type OptionBounds } from '@smalti/sync-kit';
 
 /** Limits and timeouts for fetching and serving. They do not affect the group id, so the nodes of a group may use different values. */
 export interface LogReplayOptions {
@@ -47,5 +47,5 @@ const BOUNDS: OptionBounds<Settings> = {
 
 /** @throws SmaltiError `BAD_OPTION` naming an option that is not an integer within its range. */
 export function settingsOf(options: LogReplayOptions): Settings {
-  return wholeOptions('logReplay', BOUNDS, options);
+  return checkIntegerOptions('logReplay', BOUNDS, options);
 }

@@ -2,7 +2,7 @@ import {
   BenchJoiner,
   BenchProvider,
   type JoinerOptions,
-  type ProviderPart,
+  type ProviderOptions,
   SyncBench,
   type SyncBenchOptions,
 } from '@smalti/sync-harness';
@@ -28,8 +28,8 @@ export class Bench extends SyncBench<LogReplayMessage> {
   }
 
   /** Creates a sync provider whose log holds the source entries: committed up to `last`, and pruned before `first`. */
-  protected make(name: string, part: ProviderPart = {}): BenchProvider<LogReplayMessage> {
-    return new BenchProvider(this, name, part);
+  protected make(name: string, options: ProviderOptions = {}): BenchProvider<LogReplayMessage> {
+    return new BenchProvider(this, name, options);
   }
 
   /** Runs until the joiner's log reaches `index`. */

@@ -4,10 +4,10 @@ import {
   CheckpointCutter,
   type CheckpointHeader,
   CheckpointViews,
+  type ChunkName,
   cursor,
   type ItemSource,
   itemSource,
-  type PartName,
   type Snapshot,
   type SnapshotItem,
   textCodec,
@@ -29,13 +29,13 @@ const HEADER = {
 
 /** Writes checkpoints to memory, and opens views of them. */
 class Disk {
-  readonly #parts = new Map<PartName, Uint8Array>();
+  readonly #chunks = new Map<ChunkName, Uint8Array>();
   leases = 0;
   readonly views = new CheckpointViews({
     hasher: simHasher,
     cacheBytes: 50_000,
     store: {
-      getNow: (name) => this.#parts.get(name) ?? null,
+      getNow: (name) => this.#chunks.get(name) ?? null,
       manifests: () => [],
       lease: (root) => {
         this.leases += 1;
@@ -51,7 +51,7 @@ class Disk {
       hasher: simHasher,
     });
     while (cutter.result === null)
-      for (const { name, bytes } of cutter.step(1e9)) this.#parts.set(name, bytes);
+      for (const { name, bytes } of cutter.step(1e9)) this.#chunks.set(name, bytes);
     return cutter.result;
   }
 

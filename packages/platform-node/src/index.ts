@@ -4,8 +4,8 @@ export { directoryArchive } from './directory-archive.ts';
 export { findHolder, LOCK_FILE_PREFIX, type LockHolder } from './disk/directory-lock.ts';
 export { type NodeDiskOptions, openDisk } from './disk/node-disk.ts';
 export type { SyncMode } from './disk/node-file.ts';
+export { retryFileCall } from './disk/retry.ts';
 export { syncFolder } from './disk/sync-folder.ts';
-export { retryFileCall } from './disk/until-granted.ts';
 export { dnsDiscovery } from './dns-discovery.ts';
 export { nodeHasher } from './hasher.ts';
 export {

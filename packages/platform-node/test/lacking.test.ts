@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { toDiskError, toSyncError } from '../src/disk/disk-errors.ts';
-import { untilGranted } from '../src/disk/until-granted.ts';
+import { retryTemporaryErrors } from '../src/disk/retry.ts';
 
 const failure = (code: string) => Object.assign(new Error(`${code}: something, open 'x'`), { code });
 
@@ -49,7 +49,7 @@ describe('a call that fails for lack of resources', () => {
     const warned = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
     let free = false;
     const reported: unknown[] = [];
-    untilGranted<number>(
+    retryTemporaryErrors<number>(
       (done) => done(free ? null : failure('EMFILE'), 7),
       (error, value) => reported.push([error, value]),
     );
@@ -65,7 +65,7 @@ describe('a call that fails for lack of resources', () => {
 
   it('fails at once with any other error', () => {
     const reported: unknown[] = [];
-    untilGranted<number>(
+    retryTemporaryErrors<number>(
       (done) => done(failure('EIO'), 0),
       (error) => reported.push(error),
     );

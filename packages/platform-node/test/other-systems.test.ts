@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { DiskCallback, DiskFile, DiskLock } from '@smalti/core';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { untilGranted } from '../src/disk/until-granted.ts';
+import { retryTemporaryErrors } from '../src/disk/retry.ts';
 import { openDisk } from '../src/index.ts';
 
 /**
@@ -66,7 +66,7 @@ it.each([
   vi.useFakeTimers();
   const busy = Object.assign(new Error('busy'), { code: 'EBUSY' });
   const done = vi.fn();
-  untilGranted<void>((failed) => failed(busy), done);
+  retryTemporaryErrors<void>((failed) => failed(busy), done);
   vi.advanceTimersByTime(limitMs - 1);
   expect(done).not.toHaveBeenCalled();
   vi.advanceTimersByTime(1);

@@ -1,6 +1,7 @@
+export type { AdminOperation, AdminOperationOptions } from './api/admin-operations.ts';
 export type { CheckpointOptions, CheckpointOwner, PagingOptions } from './api/checkpoint-options.ts';
 export type {
-  CheckpointNews,
+  CheckpointEvent,
   CheckpointStatus,
   Checkpoints,
   DivergedStateSaver,
@@ -10,7 +11,7 @@ export type {
 } from './api/checkpoints.ts';
 export { largeCommandBytes } from './api/defaults.ts';
 export { GroupError, Overloaded, type OverloadFacts } from './api/errors.ts';
-export type { CatchUpNews, EventOptions, GroupEvent, GroupNews } from './api/events.ts';
+export type { CatchUpEvent, EventOptions, GroupEvent, GroupEventBody } from './api/events.ts';
 export type {
   Answer,
   AskOptions,
@@ -25,9 +26,9 @@ export type {
   GroupHandle,
   GroupMeter,
   GroupNames,
+  GroupStatusSource,
   JoinOptions,
   MaxAge,
-  MeasuredGroup,
   NodeOptions,
   ReadyOptions,
   SmaltiNode,
@@ -42,7 +43,6 @@ export type {
   Role,
   Timing,
 } from './api/options.ts';
-export type { Order, OrderOptions } from './api/orders.ts';
 export type {
   CommandPreparer,
   MachineFork,
@@ -71,14 +71,14 @@ export type { Position, Reached, When } from './api/when.ts';
 export type { AnyStateSync } from './catch-up/strategy-codecs.ts';
 export type { SyncStatus, SyncTotals } from './catch-up/sync-status.ts';
 export type { ChangeRefusalReason, MemberChange } from './engine/membership/membership.ts';
-export { type LeadChange, leadChangeIn } from './engine/time/calendar.ts';
+export { type CalendarLeadChange, decodeCalendarLeadChange } from './engine/time/calendar.ts';
 export {
   type ElectionTiming,
   findTimingConflict,
   type TimingConflict,
   timingScale,
 } from './engine/timing.ts';
-export { wentBack } from './marks/mark-record.ts';
+export { isRolledBack } from './marks/mark-record.ts';
 export type { ChangeOptions, LeaveOptions, Members, NewMember } from './members/members.ts';
 export {
   type AutopilotOptions,
@@ -89,9 +89,63 @@ export {
 } from './members/policy.ts';
 export { createNode } from './node.ts';
 export { type ArchivedEntries, appendArchived } from './recovery/append-archived.ts';
-export { type Founder, type Founding, foundFrom, goOnFrom } from './recovery/found-from.ts';
-export { foundFromRemains } from './recovery/found-from-remains.ts';
+export {
+  bootstrapFromCheckpoint,
+  continueFromCheckpoint,
+  type Founder,
+  type Founding,
+} from './recovery/from-checkpoint.ts';
+export { bootstrapFromSurvivor } from './recovery/from-survivor.ts';
 export type { GroupStores } from './recovery/group-stores.ts';
-export { findRemains, type Remains, type RootOf } from './recovery/remains.ts';
 export { type FindRunningOptions, findRunning } from './recovery/running-members.ts';
+export { inspectSurvivor, type RootOf, type SurvivingReplica } from './recovery/surviving-replica.ts';
 export { describeCatchUp } from './status/catch-up-text.ts';
+
+// Former names, which earlier releases exported.
+
+export type {
+  /** @deprecated Use `AdminOperation`. */
+  AdminOperation as Order,
+  /** @deprecated Use `AdminOperationOptions`. */
+  AdminOperationOptions as OrderOptions,
+} from './api/admin-operations.ts';
+export type {
+  /** @deprecated Use `CheckpointEvent`. */
+  CheckpointEvent as CheckpointNews,
+} from './api/checkpoints.ts';
+export type {
+  /** @deprecated Use `CatchUpEvent`. */
+  CatchUpEvent as CatchUpNews,
+  /** @deprecated Use `GroupEventBody`. */
+  GroupEventBody as GroupNews,
+} from './api/events.ts';
+export type {
+  /** @deprecated Use `GroupStatusSource`. */
+  GroupStatusSource as MeasuredGroup,
+} from './api/group.ts';
+export {
+  /** @deprecated Use `CalendarLeadChange`. */
+  type CalendarLeadChange as LeadChange,
+  /** @deprecated Use `decodeCalendarLeadChange`. */
+  decodeCalendarLeadChange as leadChangeIn,
+} from './engine/time/calendar.ts';
+export {
+  /** @deprecated Use `isRolledBack`. */
+  isRolledBack as wentBack,
+} from './marks/mark-record.ts';
+export {
+  /** @deprecated Use `bootstrapFromCheckpoint`. */
+  bootstrapFromCheckpoint as foundFrom,
+  /** @deprecated Use `continueFromCheckpoint`. */
+  continueFromCheckpoint as goOnFrom,
+} from './recovery/from-checkpoint.ts';
+export {
+  /** @deprecated Use `bootstrapFromSurvivor`. */
+  bootstrapFromSurvivor as foundFromRemains,
+} from './recovery/from-survivor.ts';
+export {
+  /** @deprecated Use `inspectSurvivor`. */
+  inspectSurvivor as findRemains,
+  /** @deprecated Use `SurvivingReplica`. */
+  type SurvivingReplica as Remains,
+} from './recovery/surviving-replica.ts';

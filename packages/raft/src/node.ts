@@ -294,7 +294,7 @@ class Node implements SmaltiNode {
     const note = (text: string): void => platform.logger.warn(text);
     const { genesisFrames } = this.#marks;
     const self = this.#options.store.identity.node;
-    const parts = {
+    const deps = {
       ...platform,
       self,
       store: checkpoints.store,
@@ -304,7 +304,7 @@ class Node implements SmaltiNode {
       note,
       views: checkpoints.paging?.views,
     };
-    return settled<Restored>((done) => restore(parts, done));
+    return settled<Restored>((done) => restore(deps, done));
   }
 
   /** A fatal error in one group stops the whole node, because all groups share its store and identity. */

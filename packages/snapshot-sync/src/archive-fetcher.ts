@@ -1,15 +1,15 @@
 import {
-  type ArchivedParts,
+  type ArchivedChunks,
+  type ChunkArchive,
+  type ChunkName,
+  type ChunkRead,
   type ClusterId,
   onAbort,
-  type PartArchive,
-  type PartName,
-  type PartRead,
   SmaltiError,
 } from '@smalti/core';
 import type { ArchiveBackoff } from './archive-backoff.ts';
 import type { SessionContext } from './context.ts';
-import type { MissingParts } from './missing-parts.ts';
+import type { MissingChunks } from './missing-chunks.ts';
 
 const MAX_READS = 8;
 const MAX_READ_BYTES = 1024 * 1024;
@@ -32,24 +32,24 @@ interface Task<T> {
 }
 
 /**
- * Fetches chunks from the checkpoint archive. It is polled before the `PartFetcher` and takes every wanted chunk that the archive has,
+ * Fetches chunks from the checkpoint archive. It is polled before the `ChunkFetcher` and takes every wanted chunk that the archive has,
  * so peers are asked only for the rest. A chunk that the archive fails to deliver in time is requested from the peers instead.
  */
 export class ArchiveFetcher {
-  readonly #archive: PartArchive;
+  readonly #archive: ChunkArchive;
   readonly #backoff: ArchiveBackoff;
   readonly #readBytes: number;
   /** The checkpoint for which the archive's index was requested. */
-  #root: PartName | null = null;
-  #opening: Task<ArchivedParts> | null = null;
+  #root: ChunkName | null = null;
+  #opening: Task<ArchivedChunks> | null = null;
   /** When the loading of the archive's index last made progress, or null if it has made progress since the last poll. */
   #openingProgressAt: number | null = null;
-  #parts: ArchivedParts | null = null;
+  #chunks: ArchivedChunks | null = null;
   /** The chunks that were taken from the fetch plan, but not requested yet. */
-  readonly #queue = new Set<PartName>();
-  readonly #reads = new Map<PartRead, Task<readonly (Uint8Array | null)[]>>();
+  readonly #queue = new Set<ChunkName>();
+  readonly #reads = new Map<ChunkRead, Task<readonly (Uint8Array | null)[]>>();
   /** The chunks that the archive failed to deliver. Only peers are asked for them. */
-  readonly #failed = new Set<PartName>();
+  readonly #failed = new Set<ChunkName>();
   #deliveredAt = Number.NEGATIVE_INFINITY;
   #polledAt = 0;
   /** For the current rate period: how long reads were in flight, and how many bytes they delivered. */
@@ -59,7 +59,7 @@ export class ArchiveFetcher {
    * @param windowBytes the session's memory limit. The responses in flight, including the unneeded bytes between chunks, use at most a
    * quarter of it.
    */
-  constructor(archive: PartArchive, backoff: ArchiveBackoff, windowBytes: number) {
+  constructor(archive: ChunkArchive, backoff: ArchiveBackoff, windowBytes: number) {
     this.#archive = archive;
     this.#backoff = backoff;
     this.#readBytes = Math.min(MAX_READ_BYTES, windowBytes / 4 / MAX_READS);
@@ -70,20 +70,20 @@ export class ArchiveFetcher {
     return now - this.#deliveredAt;
   }
 
-  poll(missingParts: MissingParts, cx: SessionContext): void {
+  poll(missingChunks: MissingChunks, cx: SessionContext): void {
     const now = cx.clock.now();
-    if (this.#root !== missingParts.anchor.root) {
+    if (this.#root !== missingChunks.anchor.root) {
       this.close();
-      this.#root = missingParts.anchor.root;
-      this.#parts = null;
+      this.#root = missingChunks.anchor.root;
+      this.#chunks = null;
     }
-    this.#finishOpening(missingParts, cx);
-    this.#finishReads(missingParts, cx);
+    this.#finishOpening(missingChunks, cx);
+    this.#finishReads(missingChunks, cx);
     // Wait for the checkpoint's root chunk, which comes from a peer and identifies the cluster.
-    if (missingParts.root === null || this.#backoff.isSuspended(now)) return;
-    for (const name of this.#failed) if (!missingParts.needs(name)) this.#failed.delete(name);
-    if (this.#parts === null) this.#open(missingParts.root.cluster, missingParts, cx);
-    else this.#read(this.#parts, missingParts, cx);
+    if (missingChunks.root === null || this.#backoff.isSuspended(now)) return;
+    for (const name of this.#failed) if (!missingChunks.needs(name)) this.#failed.delete(name);
+    if (this.#chunks === null) this.#open(missingChunks.root.cluster, missingChunks, cx);
+    else this.#read(this.#chunks, missingChunks, cx);
   }
 
   /** Aborts all requests. */
@@ -95,11 +95,11 @@ export class ArchiveFetcher {
   }
 
   /** Loads the archive's index. While the loading makes progress, no chunk is requested from peers. */
-  #open(cluster: ClusterId, missingParts: MissingParts, cx: SessionContext): void {
+  #open(cluster: ClusterId, missingChunks: MissingChunks, cx: SessionContext): void {
     const now = cx.clock.now();
     if (this.#opening === null) {
-      if (missingParts.wanted === 0) return;
-      const { root } = missingParts.anchor;
+      if (missingChunks.wanted === 0) return;
+      const { root } = missingChunks.anchor;
       const progress = (): void => {
         this.#openingProgressAt = null;
       };
@@ -109,25 +109,25 @@ export class ArchiveFetcher {
     this.#openingProgressAt ??= now;
     const until = Math.min(this.#openingProgressAt + timeoutMs(cx), this.#opening.startedAt + MAX_HOLD_MS);
     if (now < until) {
-      this.#take(missingParts, () => true);
+      this.#take(missingChunks, () => true);
       cx.wakeAfter(until - now);
-    } else this.#releaseQueue(missingParts);
+    } else this.#releaseQueue(missingChunks);
   }
 
-  #finishOpening(missingParts: MissingParts, cx: SessionContext): void {
+  #finishOpening(missingChunks: MissingChunks, cx: SessionContext): void {
     const outcome = this.#opening?.outcome ?? null;
     if (outcome === null) return;
     this.#opening = null;
-    this.#releaseQueue(missingParts);
-    if ('value' in outcome) this.#parts = outcome.value;
-    else this.#suspend(messageOf(outcome.error), missingParts, cx);
+    this.#releaseQueue(missingChunks);
+    if ('value' in outcome) this.#chunks = outcome.value;
+    else this.#suspend(messageOf(outcome.error), missingChunks, cx);
   }
 
-  #read(parts: ArchivedParts, missingParts: MissingParts, cx: SessionContext): void {
-    this.#take(missingParts, (name) => !this.#failed.has(name) && parts.has(name));
-    const free = missingParts.full ? 0 : MAX_READS - this.#reads.size;
+  #read(chunks: ArchivedChunks, missingChunks: MissingChunks, cx: SessionContext): void {
+    this.#take(missingChunks, (name) => !this.#failed.has(name) && chunks.has(name));
+    const free = missingChunks.full ? 0 : MAX_READS - this.#reads.size;
     if (free > 0 && this.#queue.size > 0) {
-      for (const read of parts.plan(this.#queue, this.#readBytes).slice(0, free)) {
+      for (const read of chunks.plan(this.#queue, this.#readBytes).slice(0, free)) {
         for (const name of read.names) this.#queue.delete(name);
         const task = start(cx, (signal) => read.run(signal));
         this.#reads.set(read, task);
@@ -137,7 +137,7 @@ export class ArchiveFetcher {
     if (oldest !== undefined) cx.wakeAfter(Math.max(1, oldest.startedAt + timeoutMs(cx) - cx.clock.now()));
   }
 
-  #finishReads(missingParts: MissingParts, cx: SessionContext): void {
+  #finishReads(missingChunks: MissingChunks, cx: SessionContext): void {
     const now = cx.clock.now();
     if (this.#reads.size > 0) this.#period.ms += now - this.#polledAt;
     this.#polledAt = now;
@@ -146,62 +146,62 @@ export class ArchiveFetcher {
       this.#reads.delete(read);
       if (outcome === null) {
         abort.abort();
-        this.#fail(read.names, `timed out after ${timeoutMs(cx)} ms`, missingParts, cx);
-      } else if ('error' in outcome) this.#fail(read.names, outcome.error, missingParts, cx);
-      else this.#keep(read, outcome.value, missingParts, cx);
+        this.#fail(read.names, `timed out after ${timeoutMs(cx)} ms`, missingChunks, cx);
+      } else if ('error' in outcome) this.#fail(read.names, outcome.error, missingChunks, cx);
+      else this.#keep(read, outcome.value, missingChunks, cx);
     }
     if (this.#period.ms < RATE_PERIOD_MS) return;
     const rate = Math.round((1_000 * this.#period.bytes) / this.#period.ms);
     this.#period = { ms: 0, bytes: 0 };
-    if (rate < MIN_BYTES_PER_SECOND) this.#suspend(`it delivers only ${rate} bytes/s`, missingParts, cx);
+    if (rate < MIN_BYTES_PER_SECOND) this.#suspend(`it delivers only ${rate} bytes/s`, missingChunks, cx);
   }
 
   #keep(
-    { names }: PartRead,
-    parts: readonly (Uint8Array | null)[],
-    missingParts: MissingParts,
+    { names }: ChunkRead,
+    chunks: readonly (Uint8Array | null)[],
+    missingChunks: MissingChunks,
     cx: SessionContext,
   ): void {
-    const bad: PartName[] = [];
+    const bad: ChunkName[] = [];
     for (const [i, name] of names.entries()) {
-      const bytes = parts[i] ?? null;
-      if (bytes === null || missingParts.arrived(name, bytes) === 'damaged') bad.push(name);
+      const bytes = chunks[i] ?? null;
+      if (bytes === null || missingChunks.arrived(name, bytes) === 'damaged') bad.push(name);
       else this.#period.bytes += bytes.length;
     }
     if (bad.length < names.length) {
       this.#deliveredAt = cx.clock.now();
       this.#backoff.succeeded();
     }
-    if (bad.length > 0) this.#fail(bad, `chunk ${bad[0]} is corrupt or missing`, missingParts, cx);
+    if (bad.length > 0) this.#fail(bad, `chunk ${bad[0]} is corrupt or missing`, missingChunks, cx);
   }
 
-  #fail(names: readonly PartName[], error: unknown, missingParts: MissingParts, cx: SessionContext): void {
+  #fail(names: readonly ChunkName[], error: unknown, missingChunks: MissingChunks, cx: SessionContext): void {
     for (const name of names) {
       this.#failed.add(name);
-      missingParts.back(name);
+      missingChunks.back(name);
     }
     const reason = messageOf(error);
     const isPermanent = error instanceof SmaltiError && !error.retryable;
-    if (isPermanent || this.#backoff.failed()) this.#suspend(reason, missingParts, cx);
+    if (isPermanent || this.#backoff.failed()) this.#suspend(reason, missingChunks, cx);
     else cx.logger.warn('a read from the archive failed: fetching those chunks from peers', { reason });
   }
 
-  #suspend(reason: string, missingParts: MissingParts, cx: SessionContext): void {
+  #suspend(reason: string, missingChunks: MissingChunks, cx: SessionContext): void {
     const retryAfterMs = this.#backoff.suspend(cx.clock.now());
     cx.logger.warn('the archive is not usable: fetching from peers', { reason, retryAfterMs });
-    for (const { names } of this.#reads.keys()) for (const name of names) missingParts.back(name);
-    this.#releaseQueue(missingParts);
+    for (const { names } of this.#reads.keys()) for (const name of names) missingChunks.back(name);
+    this.#releaseQueue(missingChunks);
     this.#period = { ms: 0, bytes: 0 };
     this.close();
   }
 
-  #take(missingParts: MissingParts, may: (name: PartName) => boolean): void {
+  #take(missingChunks: MissingChunks, may: (name: ChunkName) => boolean): void {
     const all = Number.POSITIVE_INFINITY;
-    for (const name of missingParts.pick(all, all, may)) this.#queue.add(name);
+    for (const name of missingChunks.pick(all, all, may)) this.#queue.add(name);
   }
 
-  #releaseQueue(missingParts: MissingParts): void {
-    for (const name of this.#queue) missingParts.back(name);
+  #releaseQueue(missingChunks: MissingChunks): void {
+    for (const name of this.#queue) missingChunks.back(name);
     this.#queue.clear();
   }
 }

@@ -1,4 +1,4 @@
-import type { Anchor, PeerId, SyncFarewell } from '@smalti/core';
+import type { Anchor, PeerId, SyncCloseContext } from '@smalti/core';
 import type { SessionContext } from './context.ts';
 import type { SnapshotSyncMessage } from './messages.ts';
 
@@ -33,7 +33,7 @@ export class LeaseKeeper {
   }
 
   /** Releases the session's leases. A lease on an unreachable peer expires by itself. */
-  release(closeContext: SyncFarewell<SnapshotSyncMessage>): void {
+  release(closeContext: SyncCloseContext<SnapshotSyncMessage>): void {
     for (const [peer, { anchor }] of this.#sent) this.#send(peer, anchor, true, closeContext);
     this.#sent.clear();
   }
@@ -42,7 +42,7 @@ export class LeaseKeeper {
     peer: PeerId,
     { at, root }: Anchor,
     release: boolean,
-    to: SyncFarewell<SnapshotSyncMessage>,
+    to: SyncCloseContext<SnapshotSyncMessage>,
   ): boolean {
     return to.sendTo(peer, { type: 'lease', nonce: this.#nonce, at, root, release });
   }

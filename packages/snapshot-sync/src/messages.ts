@@ -1,12 +1,12 @@
 import {
+  allocateWithHeadroom,
   ByteWriter,
+  type ChunkName,
   type Codec,
   type Cursor,
   DecodeError,
   fromHex,
-  type PartName,
   reusedWriter,
-  roomyBytes,
   toHex,
   toIndex,
   toTerm,
@@ -22,8 +22,8 @@ type Decoded = InstanceType<typeof Schema>;
 /** Bytes of a chunk's name on the wire. */
 export const NAME_BYTES = 32;
 /** The maximum encoding overhead of a `parts` message, and of each chunk in it, in bytes. */
-export const PARTS_OVERHEAD_BYTES = 64;
-export const PART_OVERHEAD_BYTES = 8;
+export const CHUNKS_OVERHEAD_BYTES = 64;
+export const CHUNK_OVERHEAD_BYTES = 8;
 /** The maximum number of chunks per request. */
 export const MAX_NAMES = 4096;
 /** The maximum number of checkpoints per offer. */
@@ -38,7 +38,7 @@ export interface Ask {
 /** A checkpoint that a peer has in full. */
 export interface Offered {
   readonly at: Cursor;
-  readonly root: PartName;
+  readonly root: ChunkName;
   readonly bytes: number;
   /** The size of the committed entries after the checkpoint, if the peer knows it. */
   readonly tailBytes?: number;
@@ -56,12 +56,12 @@ export interface Fetch {
   readonly type: 'fetch';
   readonly nonce: number;
   readonly id: number;
-  readonly names: readonly PartName[];
+  readonly names: readonly ChunkName[];
   readonly maxBytes: number;
 }
 
 /** A prefix of the requested chunks, in request order. An empty byte array in place of a chunk means that the peer lacks that chunk. */
-export interface Parts {
+export interface ChunksMessage {
   readonly type: 'parts';
   readonly nonce: number;
   readonly id: number;
@@ -73,7 +73,7 @@ export interface Lease {
   readonly type: 'lease';
   readonly nonce: number;
   readonly at: Cursor;
-  readonly root: PartName;
+  readonly root: ChunkName;
   readonly release: boolean;
 }
 
@@ -84,13 +84,13 @@ export interface Entries {
 }
 
 /** The messages between sync sessions and sync providers. */
-export type SnapshotSyncMessage = Ask | Offer | Fetch | Parts | Lease | Entries;
+export type SnapshotSyncMessage = Ask | Offer | Fetch | ChunksMessage | Lease | Entries;
 
 /** The codec of wire version 1. Decoded byte fields are views into the input. */
 export const messageCodec: Codec<SnapshotSyncMessage> = {
   encode: (message) =>
     message.type === 'parts'
-      ? encodeParts(message)
+      ? encodeChunks(message)
       : encoded((writer) => Schema.encode(plain(message), writer)),
   decode(bytes) {
     let read: Decoded;
@@ -104,35 +104,35 @@ export const messageCodec: Codec<SnapshotSyncMessage> = {
 };
 
 /** Protobuf field tags, each combining a field number and a wire type. */
-const PARTS = 34;
+const CHUNKS_TAG = 34;
 const NONCE = 8;
 const ID = 16;
-const PART = 26;
+const CHUNK_TAG = 26;
 
 /** Encodes by hand, so that the chunks, which make up nearly all of the message, are copied only once. */
-function encodeParts({ nonce, id, parts }: Parts): Uint8Array {
-  const writer = new ByteWriter(40 + PART_OVERHEAD_BYTES * parts.length);
-  const heads = parts.map(({ length }) => writer.u8(PART).varint(length).cut());
+function encodeChunks({ nonce, id, parts: chunks }: ChunksMessage): Uint8Array {
+  const writer = new ByteWriter(40 + CHUNK_OVERHEAD_BYTES * chunks.length);
+  const heads = chunks.map(({ length }) => writer.u8(CHUNK_TAG).varint(length).cut());
   const ids = writer.u8(NONCE).varint(nonce).u8(ID).varint(id).cut();
-  const body = parts.reduce(
+  const body = chunks.reduce(
     (sum, { length }, i) => sum + length + (heads[i] as Uint8Array).length,
     ids.length,
   );
-  const head = writer.u8(PARTS).varint(body).finish();
-  const bytes = roomyBytes(head.length + body);
+  const head = writer.u8(CHUNKS_TAG).varint(body).finish();
+  const bytes = allocateWithHeadroom(head.length + body);
   bytes.set(head);
   bytes.set(ids, head.length);
   let at = head.length + ids.length;
-  for (const [i, part] of parts.entries()) {
+  for (const [i, chunk] of chunks.entries()) {
     const own = heads[i] as Uint8Array;
     bytes.set(own, at);
-    bytes.set(part, at + own.length);
-    at += own.length + part.length;
+    bytes.set(chunk, at + own.length);
+    at += own.length + chunk.length;
   }
   return bytes;
 }
 
-function plain(message: Exclude<SnapshotSyncMessage, Parts>): object {
+function plain(message: Exclude<SnapshotSyncMessage, ChunksMessage>): object {
   switch (message.type) {
     case 'ask':
       return { ask: message };
@@ -193,9 +193,10 @@ function bodyOf(message: Decoded): SnapshotSyncMessage {
     }
     case 'parts': {
       const answer = present(message.parts);
-      const { parts } = answer;
-      if (parts.length === 0 || parts.length > MAX_NAMES) throw new DecodeError(`${parts.length} parts`, 0);
-      return { type: 'parts', ...ids(answer), parts };
+      const { parts: chunks } = answer;
+      if (chunks.length === 0 || chunks.length > MAX_NAMES)
+        throw new DecodeError(`${chunks.length} parts`, 0);
+      return { type: 'parts', ...ids(answer), parts: chunks };
     }
     case 'lease': {
       const { nonce, index, term, root, release } = present(message.lease);
@@ -223,12 +224,12 @@ function cursorOf(index: number, term: number): Cursor {
   return { index: toIndex(positive(index, 'index')), term: toTerm(term) };
 }
 
-function nameOf(bytes: Uint8Array): PartName {
+function nameOf(bytes: Uint8Array): ChunkName {
   if (bytes.length !== NAME_BYTES) throw new DecodeError(`a name of ${bytes.length} bytes`, 0);
-  return toHex(bytes) as PartName;
+  return toHex(bytes) as ChunkName;
 }
 
-function namesOf(bytes: Uint8Array): PartName[] {
+function namesOf(bytes: Uint8Array): ChunkName[] {
   const count = bytes.length / NAME_BYTES;
   if (!Number.isInteger(count) || count < 1 || count > MAX_NAMES) {
     throw new DecodeError(`a list of chunk names has the invalid length of ${bytes.length} bytes`, 0);

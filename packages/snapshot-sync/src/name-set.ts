@@ -1,4 +1,4 @@
-import type { PartName } from '@smalti/core';
+import type { ChunkName } from '@smalti/core';
 
 const FIRST_SLOTS = 1024;
 
@@ -11,13 +11,13 @@ export class NameSet {
   #slots = new Uint32Array(2 * FIRST_SLOTS);
   #size = 0;
 
-  has(name: PartName): boolean {
+  has(name: ChunkName): boolean {
     const [high, low] = headOf(name);
     const at = this.#find(high, low);
     return this.#slots[at] !== 0 || this.#slots[at + 1] !== 0;
   }
 
-  add(name: PartName): void {
+  add(name: ChunkName): void {
     const [high, low] = headOf(name);
     this.#put(high, low);
     if (2 * this.#size * 2 > this.#slots.length) this.#grow();
@@ -52,6 +52,6 @@ export class NameSet {
   }
 }
 
-function headOf(name: PartName): readonly [number, number] {
+function headOf(name: ChunkName): readonly [number, number] {
   return [Number.parseInt(name.slice(0, 8), 16), Number.parseInt(name.slice(8, 16), 16)];
 }

@@ -1,4 +1,4 @@
-import { type EntrySettings, type OptionBounds, wholeOptions } from '@smalti/sync-kit';
+import { checkIntegerOptions, type EntrySettings, type OptionBounds } from '@smalti/sync-kit';
 
 /** Limits and timeouts for fetching and serving. They do not affect the group id, so they may differ between the nodes of a group. */
 export interface SnapshotSyncOptions {
@@ -69,7 +69,7 @@ const BOUNDS: OptionBounds<Required<SnapshotSyncOptions>> = {
 
 /** @throws SmaltiError `BAD_OPTION` naming an option that is not an integer within its range. */
 export function settingsOf(options: SnapshotSyncOptions): Settings {
-  const checked = wholeOptions('snapshotSync', BOUNDS, options);
+  const checked = checkIntegerOptions('snapshotSync', BOUNDS, options);
   return { ...checked, scalesLeasedBytes: options.leasedBytes === undefined };
 }
 

@@ -1,7 +1,7 @@
 import type {
   AnyStateMachine,
+  ChunkName,
   Index,
-  PartName,
   PeerId,
   SnapshotLease,
   SyncProviderContext,
@@ -99,8 +99,8 @@ export class PeerLeases {
    * Returns the bytes of leased checkpoints, excluding the newest and counting each once. It sums the leases in order of arrival, up to
    * the lease of the peer `last`, or all leases if `last` is null. It also counts the checkpoint `besides`.
    */
-  #bytesUpTo(last: PeerId | null, newest: PartName | null, besides: Offered | null = null): number {
-    const kept = new Map<PartName, number>();
+  #bytesUpTo(last: PeerId | null, newest: ChunkName | null, besides: Offered | null = null): number {
+    const kept = new Map<ChunkName, number>();
     for (const [peer, { offered }] of this.#held) {
       kept.set(offered.root, offered.bytes);
       if (peer === last) break;

@@ -6,10 +6,10 @@ import type {
   SyncProvider,
   SyncProviderContext,
 } from '@smalti/core';
-import { alteredContext, type EntryMessage, EntryServer } from '@smalti/sync-kit';
+import { type EntryMessage, EntryServer, overrideContext } from '@smalti/sync-kit';
+import { ChunkServer } from './chunk-server.ts';
 import { MAX_OFFERED, type Offered, type SnapshotSyncMessage } from './messages.ts';
 import { entrySettings, type Settings } from './options.ts';
-import { PartServer } from './part-server.ts';
 import { PeerLeases } from './peer-leases.ts';
 
 type Context = SyncProviderContext<AnyStateMachine, SnapshotSyncMessage>;
@@ -17,14 +17,14 @@ type EntryContext = SyncProviderContext<AnyStateMachine, EntryMessage>;
 
 /** Serves this node's checkpoint chunks and the entries after them, and retains both for sessions that hold a lease. */
 export class SnapshotSyncProvider implements SyncProvider<AnyStateMachine, SnapshotSyncMessage> {
-  readonly #parts: PartServer;
+  readonly #chunkServer: ChunkServer;
   readonly #entries: EntryServer;
   readonly #leases: PeerLeases;
   /** The peers whose offer could not be sent yet, with their session nonces. */
   readonly #owed = new Map<PeerId, number>();
 
   constructor(settings: Settings) {
-    this.#parts = new PartServer(settings);
+    this.#chunkServer = new ChunkServer(settings);
     this.#entries = new EntryServer(entrySettings(settings));
     this.#leases = new PeerLeases(settings);
   }
@@ -32,11 +32,11 @@ export class SnapshotSyncProvider implements SyncProvider<AnyStateMachine, Snaps
   receive(message: SnapshotSyncMessage, sender: PeerId, cx: Context): boolean {
     switch (message.type) {
       case 'ask':
-        this.#parts.meet(sender, message.nonce);
+        this.#chunkServer.meet(sender, message.nonce);
         this.#offer(sender, message.nonce, cx);
         return true;
       case 'fetch':
-        this.#parts.take(message, sender, cx.clock.now());
+        this.#chunkServer.take(message, sender, cx.clock.now());
         return true;
       case 'lease':
         this.#leases.take(message, sender, cx);
@@ -54,7 +54,7 @@ export class SnapshotSyncProvider implements SyncProvider<AnyStateMachine, Snaps
       this.#owed.delete(peer);
       if (bonded.has(peer)) this.#offer(peer, nonce, cx);
     }
-    this.#parts.poll(cx);
+    this.#chunkServer.poll(cx);
     return this.#entries.poll(entryContext(cx));
   }
 
@@ -66,7 +66,7 @@ export class SnapshotSyncProvider implements SyncProvider<AnyStateMachine, Snaps
   }
 
   close(): void {
-    this.#parts.close();
+    this.#chunkServer.close();
     this.#entries.close();
   }
 
@@ -86,7 +86,7 @@ export class SnapshotSyncProvider implements SyncProvider<AnyStateMachine, Snaps
 }
 
 function entryContext(cx: Context): EntryContext {
-  return alteredContext<EntryContext>(cx, {
+  return overrideContext<EntryContext>(cx, {
     sendTo: (peer, message) => cx.sendTo(peer, { type: 'entries', message }),
   });
 }

@@ -1,8 +1,8 @@
 import type { PeerId, SyncProgress } from '@smalti/core';
 import { RateMeter } from '@smalti/sync-kit';
+import type { ChunkFetcher } from './chunk-fetcher.ts';
 import type { SessionContext } from './context.ts';
-import type { MissingParts } from './missing-parts.ts';
-import type { PartFetcher } from './part-fetcher.ts';
+import type { MissingChunks } from './missing-chunks.ts';
 
 /** What a session is doing. */
 export type Phase = 'asking' | 'fetching' | 'installing' | 'replaying';
@@ -14,54 +14,54 @@ const WARM_UP_SHARE = 1 / 100;
 export class Reports {
   readonly #rate = new RateMeter();
   #shown = '';
-  #partsReused = 0;
+  #chunksReused = 0;
   #mostHeldBytes = 0;
-  #parts: ReadonlyMap<PeerId, number> = new Map();
+  #chunksByPeer: ReadonlyMap<PeerId, number> = new Map();
 
   /** Reports progress on the checkpoint. */
   send(
     phase: Phase,
-    missingParts: MissingParts,
-    fetcher: PartFetcher,
+    missingChunks: MissingChunks,
+    fetcher: ChunkFetcher,
     tail: object | null,
     cx: SessionContext,
   ): void {
-    const { total, added, reused } = missingParts.bytes;
+    const { total, added, reused } = missingChunks.bytes;
     // The first requests each fetch one level of the tree. Their rate does not predict the rate of the whole transfer.
-    if (total > 0 && missingParts.fetchedBytes >= (total - reused) * WARM_UP_SHARE)
-      this.#rate.record(missingParts.fetchedBytes, cx.clock.now());
-    this.#partsReused = missingParts.reused;
-    this.#mostHeldBytes = missingParts.mostHeldBytes;
-    this.#parts = new Map(fetcher.sources);
+    if (total > 0 && missingChunks.fetchedBytes >= (total - reused) * WARM_UP_SHARE)
+      this.#rate.record(missingChunks.fetchedBytes, cx.clock.now());
+    this.#chunksReused = missingChunks.reused;
+    this.#mostHeldBytes = missingChunks.mostHeldBytes;
+    this.#chunksByPeer = new Map(fetcher.sources);
     if (tail !== null) return;
     const done = added + reused;
     const peers = phase === 'fetching' ? fetcher.busy : [];
     const shown = [phase, done, total, ...peers].join();
     if (shown === this.#shown) return;
     this.#shown = shown;
-    const tailBytes = fetcher.offerOf(missingParts.anchor.root)?.tailBytes ?? 0;
+    const tailBytes = fetcher.offerOf(missingChunks.anchor.root)?.tailBytes ?? 0;
     cx.report({
       phase,
       bytesDone: done,
       bytesTotal: total === 0 ? null : total,
-      partsReused: missingParts.reused,
+      partsReused: missingChunks.reused,
       peers,
-      sources: this.#parts,
+      sources: this.#chunksByPeer,
       remainingMs: total === 0 ? null : this.#rate.remainingMs(total - done + tailBytes),
-      mostHeldBytes: missingParts.mostHeldBytes,
+      mostHeldBytes: missingChunks.mostHeldBytes,
     });
   }
 
   /** Reports progress on the entries that follow a checkpoint of `before` bytes. */
   sendTail(progress: SyncProgress, before: number, cx: SessionContext): void {
-    const sources = new Map(this.#parts);
+    const sources = new Map(this.#chunksByPeer);
     for (const [peer, count] of progress.sources) sources.set(peer, (sources.get(peer) ?? 0) + count);
     cx.report({
       ...progress,
       phase: 'replaying',
       bytesDone: before + progress.bytesDone,
       bytesTotal: progress.bytesTotal === null ? null : before + progress.bytesTotal,
-      partsReused: this.#partsReused,
+      partsReused: this.#chunksReused,
       sources,
       mostHeldBytes: Math.max(this.#mostHeldBytes, progress.mostHeldBytes ?? 0),
     });

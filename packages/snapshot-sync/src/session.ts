@@ -4,18 +4,18 @@ import {
   type PeerId,
   type SessionPoll,
   SmaltiError,
+  type SyncCloseContext,
   type SyncCost,
-  type SyncFarewell,
   type SyncSession,
 } from '@smalti/core';
 import type { ArchiveFetcher } from './archive-fetcher.ts';
+import { ChunkFetcher } from './chunk-fetcher.ts';
 import type { SessionContext } from './context.ts';
 import { LeaseKeeper } from './lease-keeper.ts';
 import type { SnapshotSyncMessage } from './messages.ts';
-import { MissingParts } from './missing-parts.ts';
+import { MissingChunks } from './missing-chunks.ts';
 import { Moves } from './moves.ts';
 import type { Settings } from './options.ts';
-import { PartFetcher } from './part-fetcher.ts';
 import { type Phase, Reports } from './reports.ts';
 import { Tail } from './tail.ts';
 
@@ -30,14 +30,14 @@ const MAX_REFUSALS = 3;
  */
 export class SnapshotSyncSession implements SyncSession<AnyStateMachine, SnapshotSyncMessage> {
   readonly #settings: Settings;
-  readonly #fetcher: PartFetcher;
+  readonly #fetcher: ChunkFetcher;
   readonly #archive: ArchiveFetcher | null;
   readonly #leases: LeaseKeeper;
   readonly #moves: Moves;
   readonly #reports = new Reports();
   readonly #began: number;
   #phase: Phase = 'asking';
-  #missingParts: MissingParts | null = null;
+  #missingChunks: MissingChunks | null = null;
   #tail: Tail | null = null;
   #refusals = 0;
   /** The earliest time at which an install is retried. */
@@ -49,7 +49,7 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
     const nonce = 1 + Math.floor(cx.random.next() * (Number.MAX_SAFE_INTEGER - 1));
     this.#settings = settings;
     this.#began = cx.clock.now();
-    this.#fetcher = new PartFetcher(settings, nonce, cx);
+    this.#fetcher = new ChunkFetcher(settings, nonce, cx);
     this.#archive = archive;
     this.#leases = new LeaseKeeper(nonce, settings.leaseMs);
     this.#moves = new Moves(this.#began);
@@ -57,15 +57,15 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
 
   receive(message: SnapshotSyncMessage, sender: PeerId, cx: SessionContext): void {
     if (message.type === 'entries') this.#tail?.receive(message.message, sender, cx);
-    const missingParts = this.#missingParts;
-    if (missingParts === null) return;
-    if (message.type === 'offer') this.#fetcher.takeOffer(message, sender, missingParts, cx);
-    if (message.type === 'parts') this.#fetcher.takeParts(message, sender, missingParts, cx);
+    const missingChunks = this.#missingChunks;
+    if (missingChunks === null) return;
+    if (message.type === 'offer') this.#fetcher.takeOffer(message, sender, missingChunks, cx);
+    if (message.type === 'parts') this.#fetcher.takeChunks(message, sender, missingChunks, cx);
   }
 
   unreadable(sender: PeerId, cx: SessionContext): void {
     this.#tail?.unreadable(sender, cx);
-    if (this.#missingParts !== null) this.#fetcher.unreadable(sender, this.#missingParts, cx);
+    if (this.#missingChunks !== null) this.#fetcher.unreadable(sender, this.#missingChunks, cx);
   }
 
   /**
@@ -79,8 +79,8 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
     if (!cx.mustInstall && anchor.at.index <= cx.verified.index) {
       return { bytes: 0, impossible: 'this node already has everything in the checkpoint' };
     }
-    this.#missingParts ??= new MissingParts(this.#settings, anchor, snapshots, cx);
-    this.#fetcher.poll(this.#missingParts, cx);
+    this.#missingChunks ??= new MissingChunks(this.#settings, anchor, snapshots, cx);
+    this.#fetcher.poll(this.#missingChunks, cx);
     const offered = this.#fetcher.offerOf(anchor.root);
     if (offered === null) return null;
     const own = snapshots.manifests().findLast(({ agreed }) => agreed);
@@ -90,17 +90,17 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
   }
 
   /** Releases the leases on peers however the session ends. Usually the engine ends the session right after the install. */
-  close(closeContext: SyncFarewell<SnapshotSyncMessage>): void {
+  close(closeContext: SyncCloseContext<SnapshotSyncMessage>): void {
     this.#archive?.close();
     this.#leases.release(closeContext);
   }
 
   poll(cx: SessionContext): SessionPoll {
-    if (this.#tail === null && this.#missingParts === null) this.#begin(cx);
+    if (this.#tail === null && this.#missingChunks === null) this.#begin(cx);
     const end = this.#tail === null ? this.#fetch(cx) : this.#follow(this.#tail, cx);
-    if (this.#missingParts !== null && end === 'pending') {
-      this.#keep(this.#missingParts, cx);
-      this.#reports.send(this.#phase, this.#missingParts, this.#fetcher, this.#tail, cx);
+    if (this.#missingChunks !== null && end === 'pending') {
+      this.#keep(this.#missingChunks, cx);
+      this.#reports.send(this.#phase, this.#missingChunks, this.#fetcher, this.#tail, cx);
     }
     return end;
   }
@@ -115,7 +115,7 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
         'a checkpoint must be installed, but this node keeps none, or has a durable log and a checkpoint store that is not durable',
       );
     } else if (anchor !== null) {
-      this.#missingParts = new MissingParts(this.#settings, anchor, snapshots, cx);
+      this.#missingChunks = new MissingChunks(this.#settings, anchor, snapshots, cx);
     } else if (cx.clock.now() - this.#began >= this.#settings.fetchTimeoutMs) {
       this.#fail('a checkpoint must be installed, but no leader has announced one');
     } else {
@@ -125,22 +125,22 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
 
   #beginTail(cx: SessionContext): void {
     this.#phase = 'replaying';
-    this.#tail = new Tail(this.#settings, cx, this.#missingParts?.bytes.total ?? 0, this.#reports);
+    this.#tail = new Tail(this.#settings, cx, this.#missingChunks?.bytes.total ?? 0, this.#reports);
   }
 
   #fetch(cx: SessionContext): SessionPoll {
-    const missingParts = this.#missingParts;
-    if (missingParts === null || this.#failure !== null) return this.#ended();
-    this.#reconsider(missingParts, cx);
+    const missingChunks = this.#missingChunks;
+    if (missingChunks === null || this.#failure !== null) return this.#ended();
+    this.#reconsider(missingChunks, cx);
     if (this.#phase !== 'installing') {
-      missingParts.fill();
-      this.#archive?.poll(missingParts, cx);
-      this.#fetcher.poll(missingParts, cx);
-      missingParts.flush();
-      if (missingParts.bytes.added > 0 || this.#fetcher.busy.length > 0) this.#phase = 'fetching';
-      if (missingParts.done && cx.clock.now() >= this.#retryAt) this.#install(missingParts, cx);
+      missingChunks.fill();
+      this.#archive?.poll(missingChunks, cx);
+      this.#fetcher.poll(missingChunks, cx);
+      missingChunks.flush();
+      if (missingChunks.bytes.added > 0 || this.#fetcher.busy.length > 0) this.#phase = 'fetching';
+      if (missingChunks.done && cx.clock.now() >= this.#retryAt) this.#install(missingChunks, cx);
     }
-    this.#failure ??= missingParts.failure;
+    this.#failure ??= missingChunks.failure;
     return this.#ended();
   }
 
@@ -149,7 +149,7 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
   }
 
   /** Switches to a newer checkpoint if no peer serves the current one, or if nothing has been fetched yet. */
-  #reconsider(missingParts: MissingParts, cx: SessionContext): void {
+  #reconsider(missingChunks: MissingChunks, cx: SessionContext): void {
     if (this.#phase === 'installing') return;
     const { anchor, clock, timing } = cx;
     const now = clock.now();
@@ -157,52 +157,52 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
       this.#fetcher.unservedMs(now),
       this.#archive?.idleMs(now) ?? Number.POSITIVE_INFINITY,
     );
-    const younger = anchor !== null && anchor.at.index > missingParts.anchor.at.index;
-    if (younger && (missingParts.bytes.added === 0 || unserved >= 2 * timing.electionMs)) {
-      this.#move(missingParts, anchor, cx);
+    const younger = anchor !== null && anchor.at.index > missingChunks.anchor.at.index;
+    if (younger && (missingChunks.bytes.added === 0 || unserved >= 2 * timing.electionMs)) {
+      this.#move(missingChunks, anchor, cx);
     } else if (!younger && unserved >= Math.min(this.#settings.fetchTimeoutMs, 8 * timing.electionMs)) {
-      this.#fail(this.#nobodyHas(missingParts));
+      this.#fail(this.#nobodyHas(missingChunks));
     }
   }
 
-  #move(missingParts: MissingParts, anchor: Anchor, cx: SessionContext): void {
-    const from = missingParts.anchor.at.index;
+  #move(missingChunks: MissingChunks, anchor: Anchor, cx: SessionContext): void {
+    const from = missingChunks.anchor.at.index;
     cx.logger.info('switching to a newer checkpoint', { from, to: anchor.at.index });
-    if (missingParts.bytes.added > 0) this.#moves.moved(missingParts.missingBytes);
-    this.#failure = this.#moves.hopeless(missingParts.fetchedBytes, cx.clock.now());
-    missingParts.moveTo(anchor);
+    if (missingChunks.bytes.added > 0) this.#moves.moved(missingChunks.missingBytes);
+    this.#failure = this.#moves.hopeless(missingChunks.fetchedBytes, cx.clock.now());
+    missingChunks.moveTo(anchor);
     this.#refusals = 0;
-    this.#fetcher.moved(missingParts, cx.clock.now());
+    this.#fetcher.moved(missingChunks, cx.clock.now());
     cx.wakeAfter(0);
   }
 
-  #install(missingParts: MissingParts, cx: SessionContext): void {
-    const { anchor } = missingParts;
+  #install(missingChunks: MissingChunks, cx: SessionContext): void {
+    const { anchor } = missingChunks;
     this.#phase = 'installing';
     cx.install(anchor, (error) => {
       cx.wakeAfter(0);
       this.#phase = 'fetching';
-      const part = error?.details?.part;
+      const chunk = error?.details?.part;
       if (error === null) {
-        missingParts.release();
+        missingChunks.release();
         this.#beginTail(cx);
       } else if (error.code !== 'SYNC_REFUSED') {
         this.#fail(`the checkpoint could not be installed: ${error.message}`, error);
-      } else if (typeof part === 'string') {
+      } else if (typeof chunk === 'string') {
         cx.logger.warn('fetching a missing or corrupt chunk that is needed to install the checkpoint', {
-          part,
+          part: chunk,
         });
-        missingParts.repair(part as never);
+        missingChunks.repair(chunk as never);
       } else {
-        this.#refused(missingParts, error, cx);
+        this.#refused(missingChunks, error, cx);
       }
     });
   }
 
-  #refused(missingParts: MissingParts, error: SmaltiError, cx: SessionContext): void {
+  #refused(missingChunks: MissingChunks, error: SmaltiError, cx: SessionContext): void {
     const { anchor } = cx;
     this.#refusals += 1;
-    if (anchor !== null && anchor.root !== missingParts.anchor.root) this.#move(missingParts, anchor, cx);
+    if (anchor !== null && anchor.root !== missingChunks.anchor.root) this.#move(missingChunks, anchor, cx);
     else if (this.#refusals >= MAX_REFUSALS) this.#fail(`the install was refused: ${error.message}`, error);
     else {
       this.#retryAt = cx.clock.now() + cx.timing.electionMs;
@@ -223,25 +223,25 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
     });
     this.#tail = null;
     this.#phase = 'fetching';
-    if (this.#missingParts === null)
-      this.#missingParts = new MissingParts(this.#settings, anchor, cx.snapshots, cx);
-    else this.#move(this.#missingParts, anchor, cx);
+    if (this.#missingChunks === null)
+      this.#missingChunks = new MissingChunks(this.#settings, anchor, cx.snapshots, cx);
+    else this.#move(this.#missingChunks, anchor, cx);
     cx.wakeAfter(0);
     return this.#ended();
   }
 
   /** Renews the local and remote leases while the session makes progress. */
-  #keep(missingParts: MissingParts, cx: SessionContext): void {
-    const progress = missingParts.fetchedBytes + missingParts.reused + cx.verified.index;
+  #keep(missingChunks: MissingChunks, cx: SessionContext): void {
+    const progress = missingChunks.fetchedBytes + missingChunks.reused + cx.verified.index;
     const installing = this.#phase === 'installing';
-    if (progress > this.#progress || installing) missingParts.renew();
+    if (progress > this.#progress || installing) missingChunks.renew();
     this.#progress = Math.max(this.#progress, progress);
     const beat = installing ? cx.clock.now() : this.#progress;
-    this.#leases.poll(missingParts.anchor, this.#fetcher.servers(missingParts.anchor.root), beat, cx);
+    this.#leases.poll(missingChunks.anchor, this.#fetcher.servers(missingChunks.anchor.root), beat, cx);
   }
 
-  #nobodyHas(missingParts: MissingParts): string {
-    const { index } = missingParts.anchor.at;
+  #nobodyHas(missingChunks: MissingChunks): string {
+    const { index } = missingChunks.anchor.at;
     const have = [...this.#fetcher.offers].map(([peer, offered]) => {
       const indices = offered.map(({ at }) => at.index).join(' and ');
       return `${peer} has ${indices === '' ? 'none' : indices}`;

@@ -1,4 +1,4 @@
-import { type AnyStateMachine, type PartArchive, type StateSync, withoutCopies } from '@smalti/core';
+import { type AnyStateMachine, type ChunkArchive, type StateSync, withoutCopies } from '@smalti/core';
 import { ArchiveBackoff } from './archive-backoff.ts';
 import { ArchiveFetcher } from './archive-fetcher.ts';
 import { messageCodec, type SnapshotSyncMessage } from './messages.ts';
@@ -30,7 +30,7 @@ export function snapshotSync(
 
 function strategyOf(
   settings: Settings,
-  archive: PartArchive | null,
+  archive: ChunkArchive | null,
 ): StateSync<AnyStateMachine, SnapshotSyncMessage> {
   const backoff = new ArchiveBackoff();
   return {

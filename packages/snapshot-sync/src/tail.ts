@@ -1,5 +1,5 @@
 import type { AnyStateMachine, PeerId, SessionPoll, SyncSessionContext } from '@smalti/core';
-import { alteredContext, type EntryMessage, EntrySession } from '@smalti/sync-kit';
+import { type EntryMessage, EntrySession, overrideContext } from '@smalti/sync-kit';
 import type { SessionContext } from './context.ts';
 import { entrySettings, type Settings } from './options.ts';
 import type { Reports } from './reports.ts';
@@ -32,7 +32,7 @@ export class Tail {
   }
 
   #context(cx: SessionContext): EntryContext {
-    return alteredContext<EntryContext>(cx, {
+    return overrideContext<EntryContext>(cx, {
       sendTo: (peer, message) => cx.sendTo(peer, { type: 'entries', message }),
       report: (progress) => this.#reports.sendTail(progress, this.#before, cx),
     });

@@ -1,4 +1,4 @@
-import { type PartArchive, type PartName, type PartRead, SmaltiError } from '@smalti/core';
+import { type ChunkArchive, type ChunkName, type ChunkRead, SmaltiError } from '@smalti/core';
 import { makeLog } from '@smalti/sync-harness';
 import { describe, expect, it } from 'vitest';
 import { Bench } from './bench.ts';
@@ -11,17 +11,17 @@ const NEVER = new Promise<never>(() => {});
 const OUTAGE = new SmaltiError('ARCHIVE_FAILED', 'connection refused', { retryable: true });
 const DENIED = new SmaltiError('ARCHIVE_FAILED', 'access denied');
 
-type Parts = readonly (Uint8Array | null)[];
+type Chunks = readonly (Uint8Array | null)[];
 
 /** A joiner with two peers, and an archive that responds more slowly than they do. */
 class ArchiveBench extends Bench {
   archived: Checkpoint = CHECKPOINT;
   latencyMs = 30;
   /** Replaces the response to the read with this number, counted from 0. */
-  respond = (parts: Parts, _read: number): Parts | Promise<Parts> => parts;
+  respond = (chunks: Chunks, _read: number): Chunks | Promise<Chunks> => chunks;
   beforeOpen = async (): Promise<void> => {};
   opens = 0;
-  readonly requested: PartName[] = [];
+  readonly requested: ChunkName[] = [];
   #reads = 0;
   readonly #strategy;
 
@@ -31,12 +31,12 @@ class ArchiveBench extends Bench {
       checkpoints: [CHECKPOINT],
       options: { windowBytes: 1024 * 1024, leaseMs: 1_000 },
     });
-    const archive: PartArchive = {
+    const archive: ChunkArchive = {
       open: async () => {
         this.opens += 1;
         await this.beforeOpen();
         await this.#delay();
-        return { has: (name) => this.archived.parts.has(name), plan: (names) => this.#plan([...names]) };
+        return { has: (name) => this.archived.chunks.has(name), plan: (names) => this.#plan([...names]) };
       },
     };
     this.#strategy = super.strategy().withArchive?.(archive);
@@ -53,18 +53,18 @@ class ArchiveBench extends Bench {
     this.joiner.start();
     await this.sim.runUntil(() => this.joiner.end !== null, 60_000);
     expect(this.joiner.end).toHaveProperty('done');
-    return this.partBytes() / CHECKPOINT.bytes;
+    return this.chunkBytes() / CHECKPOINT.bytes;
   }
 
-  #plan(names: readonly PartName[]): PartRead[] {
+  #plan(names: readonly ChunkName[]): ChunkRead[] {
     return Array.from({ length: Math.ceil(names.length / 8) }, (_, i) => {
       const some = names.slice(8 * i, 8 * i + 8);
-      const run = async (): Promise<Parts> => {
+      const run = async (): Promise<Chunks> => {
         const read = this.#reads++;
         this.requested.push(...some);
         await this.#delay();
         return await this.respond(
-          some.map((name) => this.archived.parts.get(name) ?? null),
+          some.map((name) => this.archived.chunks.get(name) ?? null),
           read,
         );
       };
@@ -81,11 +81,11 @@ describe('a joiner with an archive', () => {
   it('asks peers only for the root, although they respond sooner', async () => {
     const bench = new ArchiveBench();
     await bench.join();
-    expect(bench.partBytes()).toBe(CHECKPOINT.parts.get(CHECKPOINT.root)?.length);
+    expect(bench.chunkBytes()).toBe(CHECKPOINT.chunks.get(CHECKPOINT.root)?.length);
     expect(bench.warnings).toEqual([]);
   });
 
-  it('takes the shared parts from an older archived checkpoint, and the others from peers', async () => {
+  it('takes the shared chunks from an older archived checkpoint, and the others from peers', async () => {
     const bench = new ArchiveBench();
     bench.archived = OLDER;
     expect(await bench.join()).toBeCloseTo(0.25, 1);
@@ -100,9 +100,9 @@ describe('a joiner with an archive', () => {
     expect(renewals.length).toBeGreaterThan(4);
   });
 
-  it('fetches a corrupt part from a peer, without blaming one or asking the archive again', async () => {
+  it('fetches a corrupt chunk from a peer, without blaming one or asking the archive again', async () => {
     const bench = new ArchiveBench();
-    bench.respond = (parts, read) => (read === 10 ? parts.with(0, Uint8Array.of(1, 2, 3)) : parts);
+    bench.respond = (chunks, read) => (read === 10 ? chunks.with(0, Uint8Array.of(1, 2, 3)) : chunks);
     expect(await bench.join()).toBeLessThan(0.02);
     expect(new Set(bench.requested).size).toBe(bench.requested.length);
     expect(bench.warnings).toEqual([
@@ -112,7 +112,7 @@ describe('a joiner with an archive', () => {
 
   it('keeps using the archive after one read hangs', async () => {
     const bench = new ArchiveBench();
-    bench.respond = (parts, read) => (read === 10 ? NEVER : parts);
+    bench.respond = (chunks, read) => (read === 10 ? NEVER : chunks);
     expect(await bench.join()).toBeLessThan(0.1);
     expect(bench.sim.now).toBeLessThan(3_000);
   });
@@ -154,6 +154,6 @@ describe('a joiner with an archive', () => {
   });
 });
 
-function failAfter(reads: number, fail: () => Promise<Parts>): ArchiveBench['respond'] {
-  return (parts, read) => (read < reads ? parts : fail());
+function failAfter(reads: number, fail: () => Promise<Chunks>): ArchiveBench['respond'] {
+  return (chunks, read) => (read < reads ? chunks : fail());
 }

@@ -5,7 +5,7 @@ import { type JoinerOptions as Entries, SyncBench, type SyncBenchOptions } from 
 import { type SnapshotSyncMessage, type SnapshotSyncOptions, snapshotSync } from '../src/index.ts';
 import type { Checkpoint } from './checkpoint-at.ts';
 import { Joiner } from './joiner.ts';
-import { Provider, type ProviderPart } from './provider.ts';
+import { Provider, type ProviderOptions } from './provider.ts';
 
 export interface JoinerOptions extends Entries {
   /** The complete checkpoints that the joiner already has. */
@@ -20,7 +20,7 @@ export type BenchOptions = SyncBenchOptions &
   };
 
 /** A node that fetches a checkpoint, and several that serve it. */
-export class Bench extends SyncBench<SnapshotSyncMessage, Provider, ProviderPart> {
+export class Bench extends SyncBench<SnapshotSyncMessage, Provider, ProviderOptions> {
   readonly checkpoints: readonly Checkpoint[];
   readonly options: SnapshotSyncOptions;
   readonly joiner: Joiner;
@@ -40,8 +40,8 @@ export class Bench extends SyncBench<SnapshotSyncMessage, Provider, ProviderPart
   }
 
   /** By default, a sync provider has all checkpoints and the source log. Its log is pruned up to the last checkpoint. */
-  protected make(name: string, part: ProviderPart = {}): Provider {
-    return new Provider(this, name, part);
+  protected make(name: string, options: ProviderOptions = {}): Provider {
+    return new Provider(this, name, options);
   }
 
   openStore(node: SimNode, held: readonly Checkpoint[], data?: MemorySnapshots): MemorySnapshotStore {
@@ -52,17 +52,17 @@ export class Bench extends SyncBench<SnapshotSyncMessage, Provider, ProviderPart
       hasher: simHasher,
       ...(data === undefined ? {} : { data }),
     });
-    for (const { parts, manifest } of held) this.keep(store, parts, manifest);
+    for (const { chunks, manifest } of held) this.keep(store, chunks, manifest);
     return store;
   }
 
-  keep(store: MemorySnapshotStore, parts: Checkpoint['parts'], manifest: Checkpoint['manifest']): void {
-    for (const [name, bytes] of parts) store.data.parts.set(name, bytes);
+  keep(store: MemorySnapshotStore, chunks: Checkpoint['chunks'], manifest: Checkpoint['manifest']): void {
+    for (const [name, bytes] of chunks) store.data.parts.set(name, bytes);
     store.data.manifests = [...store.data.manifests, manifest];
   }
 
   /** Returns the chunk bytes delivered, in total or from one peer. */
-  partBytes(from?: PeerId | string): number {
+  chunkBytes(from?: PeerId | string): number {
     return this.delivered
       .filter((each) => from === undefined || each.from === from)
       .flatMap(({ message }) => (message.type === 'parts' ? message.parts : []))

@@ -1,11 +1,11 @@
 import {
   CheckpointCutter,
+  type ChunkName,
   type Cursor,
   DEFAULT_CHECKPOINT_FORMAT,
   type Entry,
   itemSource,
   type Manifest,
-  type PartName,
   textCodec,
 } from '@smalti/core';
 import { SimRandom, simHasher } from '@smalti/simulator';
@@ -14,9 +14,9 @@ import { cluster, group } from '@smalti/sync-harness';
 /** A checkpoint in its stored form. */
 export interface Checkpoint {
   readonly at: Cursor;
-  readonly root: PartName;
+  readonly root: ChunkName;
   readonly manifest: Manifest;
-  readonly parts: ReadonlyMap<PartName, Uint8Array>;
+  readonly chunks: ReadonlyMap<ChunkName, Uint8Array>;
   /** The total size of the distinct chunks. */
   readonly bytes: number;
 }
@@ -50,9 +50,9 @@ export function checkpointAt(
     sections: new Map([['machine', itemSource(items)]]),
     hasher: simHasher,
   });
-  const parts = new Map<PartName, Uint8Array>();
-  while (cutter.result === null) for (const { name, bytes } of cutter.step(65_536)) parts.set(name, bytes);
+  const chunks = new Map<ChunkName, Uint8Array>();
+  while (cutter.result === null) for (const { name, bytes } of cutter.step(65_536)) chunks.set(name, bytes);
   const { name: root, bytes: all } = cutter.result;
-  const bytes = [...parts.values()].reduce((sum, { length }) => sum + length, 0);
-  return { at, root, parts, bytes, manifest: { anchor: at, root, format: 1, bytes: all, agreed: true } };
+  const bytes = [...chunks.values()].reduce((sum, { length }) => sum + length, 0);
+  return { at, root, chunks, bytes, manifest: { anchor: at, root, format: 1, bytes: all, agreed: true } };
 }

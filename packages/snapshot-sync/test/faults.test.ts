@@ -51,7 +51,7 @@ describe.each(Object.keys(FAULTS))('with a provider that is %s', (fault) => {
       expect(bench.joiner.end).toEqual({ done: { index: 1_000, term: 1 } });
       expect(bench.sim.now - since).toBeLessThan(2 * TIMING.electionMs);
       // The excess is the data that was in flight, plus the data from a lying provider.
-      expect(bench.partBytes()).toBeLessThan(CHECKPOINT.bytes + 1_600_000);
+      expect(bench.chunkBytes()).toBeLessThan(CHECKPOINT.bytes + 1_600_000);
     },
   );
 
@@ -80,7 +80,7 @@ describe('a joining node', () => {
       const { bench } = world();
       bench.runTo(percent / 100);
       const stored = bench.joiner.storedBytes;
-      const before = bench.partBytes();
+      const before = bench.chunkBytes();
       bench.joiner.crash();
       // Messages in flight to the old process are lost with its peer connections.
       for (const provider of bench.providers.values()) {
@@ -91,7 +91,7 @@ describe('a joining node', () => {
       bench.joiner.start();
       bench.run();
       expect(bench.joiner.end).toEqual({ done: { index: 1_000, term: 1 } });
-      expect(bench.partBytes() - before).toBe(CHECKPOINT.bytes - stored);
+      expect(bench.chunkBytes() - before).toBe(CHECKPOINT.bytes - stored);
       expect(bench.joiner.reports.at(-1)?.partsReused).toBeGreaterThan(0);
     },
   );
@@ -127,7 +127,7 @@ describe('a joining node', () => {
     bench.run();
     expect(bench.joiner.end).toEqual({ done: { index: 1_000, term: 1 } });
     expect(changes).toBeGreaterThan(3);
-    expect(bench.partBytes()).toBeLessThan(1.1 * checkpoint.bytes);
+    expect(bench.chunkBytes()).toBeLessThan(1.1 * checkpoint.bytes);
   });
 });
 
@@ -145,7 +145,7 @@ describe('peer selection', () => {
   it('asks the leader last', () => {
     const { bench } = world();
     bench.run();
-    const [a, b, leader] = [bench.partBytes('a'), bench.partBytes('b'), bench.partBytes('leader')];
+    const [a, b, leader] = [bench.chunkBytes('a'), bench.chunkBytes('b'), bench.chunkBytes('leader')];
     expect(a + b).toBeGreaterThan(3 * leader);
     expect(Math.min(a, b)).toBeGreaterThan((a + b) / 4);
   });
@@ -191,7 +191,7 @@ describe('peer selection', () => {
     bench.joiner.start();
     bench.run();
     expect(bench.joiner.end).toHaveProperty('done');
-    expect(bench.partBytes('a')).toBe(0);
+    expect(bench.chunkBytes('a')).toBe(0);
   });
 
   it('increases the batch size while peers respond quickly', () => {
@@ -223,7 +223,7 @@ describe('peer selection', () => {
 });
 
 describe('a session', () => {
-  it('does not fail while the disk is slow, although each peer once lacked a part', () => {
+  it('does not fail while the disk is slow, although each peer once lacked a chunk', () => {
     const bench = new Bench({
       source: SOURCE,
       checkpoints: [CHECKPOINT],
@@ -264,10 +264,10 @@ describe('a session', () => {
     expect(failed.message).toContain('a has none, b has 100');
   });
 
-  it('fails with a reason if every peer keeps lacking the same part', () => {
+  it('fails with a reason if every peer keeps lacking the same chunk', () => {
     const bench = new Bench({ source: SOURCE, checkpoints: [CHECKPOINT] });
-    const [part] = CHECKPOINT.parts.keys();
-    for (const name of ['a', 'b', 'leader']) bench.add(name).store.data.parts.delete(part as never);
+    const [chunk] = CHECKPOINT.chunks.keys();
+    for (const name of ['a', 'b', 'leader']) bench.add(name).store.data.parts.delete(chunk as never);
     bench.joiner.start();
     bench.run();
     expect(bench.joiner.end).toMatchObject({

@@ -1,4 +1,4 @@
-import { type PartName, SmaltiError, toPeerId } from '@smalti/core';
+import { type ChunkName, SmaltiError, toPeerId } from '@smalti/core';
 import { makeLog, TIMING } from '@smalti/sync-harness';
 import { describe, expect, it } from 'vitest';
 import type { SnapshotSyncMessage } from '../src/index.ts';
@@ -16,14 +16,14 @@ function bench(options: Partial<BenchOptions> = {}): Bench {
 }
 
 /** Changes the chunks in each reply. */
-function parts(change: (parts: readonly Uint8Array[]) => readonly Uint8Array[]) {
+function chunks(change: (chunks: readonly Uint8Array[]) => readonly Uint8Array[]) {
   return (m: SnapshotSyncMessage): SnapshotSyncMessage =>
     m.type === 'parts' ? { ...m, parts: change(m.parts) } : m;
 }
 
 /** Checks that every chunk in the joiner's store matches its name. */
 function expectSound({ joiner }: Bench, ...checkpoints: readonly Checkpoint[]): void {
-  const known = new Map(checkpoints.flatMap((each) => [...each.parts]));
+  const known = new Map(checkpoints.flatMap((each) => [...each.chunks]));
   for (const [name, bytes] of joiner.store.data.parts) {
     expect(Buffer.compare(bytes, known.get(name) ?? new Uint8Array(0))).toBe(0);
   }
@@ -35,7 +35,7 @@ describe('a joining node that crashes', () => {
     const world = bench({ options });
     let sent = 0;
     for (const name of ['a', 'b', 'leader']) {
-      world.add(name).lie = parts((some) => {
+      world.add(name).lie = chunks((some) => {
         sent += some.reduce((sum, { length }) => sum + length, 0);
         return some;
       });
@@ -65,48 +65,48 @@ describe('an older checkpoint', () => {
     world.joiner.start();
     world.run();
     expect(world.joiner.end).toEqual(DONE);
-    const fresh = [...newer.parts].filter(([name]) => !older.parts.has(name));
-    expect(world.partBytes()).toBe(fresh.reduce((sum, [, { length }]) => sum + length, 0));
-    expect(world.partBytes()).toBeLessThan(newer.bytes / 50);
+    const fresh = [...newer.chunks].filter(([name]) => !older.chunks.has(name));
+    expect(world.chunkBytes()).toBe(fresh.reduce((sum, [, { length }]) => sum + length, 0));
+    expect(world.chunkBytes()).toBeLessThan(newer.bytes / 50);
     expect(world.joiner.reports.at(-1)?.partsReused).toBeGreaterThan(50);
   });
 
-  it('that lacks a part counts as incomplete, but its other parts are reused', () => {
+  it('that lacks a chunk counts as incomplete, but its other chunks are reused', () => {
     const older = checkpointAt(SOURCE[299], 15_000);
     for (const kind of ['leaf', 'inner'] as const) {
       const world = bench({ own: [older] });
       const { parts: held } = world.joiner.store.data;
-      const inner = [...held].filter(([name, bytes]) => CHECKPOINT.parts.has(name) && bytes[0] === 2);
-      const leaves = [...held].filter(([name, bytes]) => CHECKPOINT.parts.has(name) && bytes[0] === 1);
-      const [name] = (kind === 'inner' ? inner : leaves)[3] as [PartName, Uint8Array];
+      const inner = [...held].filter(([name, bytes]) => CHECKPOINT.chunks.has(name) && bytes[0] === 2);
+      const leaves = [...held].filter(([name, bytes]) => CHECKPOINT.chunks.has(name) && bytes[0] === 1);
+      const [name] = (kind === 'inner' ? inner : leaves)[3] as [ChunkName, Uint8Array];
       held.delete(name);
       world.add('a');
       world.joiner.start();
       world.run();
       expect(world.joiner.end).toEqual(DONE);
-      expect(world.partBytes()).toBeLessThan(30_000);
+      expect(world.chunkBytes()).toBeLessThan(30_000);
     }
   });
 
-  it('with corrupt parts is repaired by fetching the parts that an install reports missing', () => {
+  it('with corrupt chunks is repaired by fetching the chunks that an install reports missing', () => {
     const world = bench({ own: [CHECKPOINT] });
     const { parts: held } = world.joiner.store.data;
     const names = [...held.keys()];
     for (const place of [5, 50, 500]) {
-      held.set(names[place] as PartName, new Uint8Array(7));
+      held.set(names[place] as ChunkName, new Uint8Array(7));
     }
     world.add('a');
     world.joiner.start();
     world.run();
     expect(world.joiner.end).toEqual(DONE);
     expectSound(world, CHECKPOINT);
-    expect(world.partBytes()).toBeLessThan(20_000);
+    expect(world.chunkBytes()).toBeLessThan(20_000);
   });
 
-  it('H19: with a corrupt part is not repaired with another corrupt part', () => {
+  it('H19: with a corrupt chunk is not repaired with another corrupt chunk', () => {
     const world = bench({ own: [CHECKPOINT] });
     const { parts: held } = world.joiner.store.data;
-    held.set([...held.keys()][5] as PartName, new Uint8Array(7));
+    held.set([...held.keys()][5] as ChunkName, new Uint8Array(7));
     const a = world.add('a');
     a.lie = (m) => {
       if (m.type !== 'parts') return m;
@@ -129,7 +129,7 @@ describe('an older checkpoint', () => {
     world.run();
     expect(world.joiner.end).toEqual(DONE);
     expectSound(world, CHECKPOINT);
-    expect(world.partBytes()).toBeLessThan(CHECKPOINT.bytes / 2);
+    expect(world.chunkBytes()).toBeLessThan(CHECKPOINT.bytes / 2);
   });
 });
 
@@ -183,7 +183,7 @@ describe('peers', () => {
     expect(world.joiner.installs.map(({ at }) => at.index)).toEqual([579]);
   });
 
-  it('H17: have their offers and parts for an older session ignored', () => {
+  it('H17: have their offers and chunks for an older session ignored', () => {
     for (const at of [7, 12, 17, 22]) {
       const world = bench();
       world.add('a');
@@ -222,14 +222,14 @@ describe('peers', () => {
     expect(world.warnings).toEqual([]);
   });
 
-  it('H19: that send corrupt, wrong, extra or empty parts are logged, and not asked again', () => {
-    const lies: Record<string, ReturnType<typeof parts>> = {
-      damaged: parts((all) => all.map((bytes) => Uint8Array.from(bytes, (byte) => byte ^ 1))),
-      'cut off': parts((all) => all.map((bytes) => bytes.subarray(0, -1))),
-      'in another order': parts((all) => (all.length > 1 ? [...all].reverse() : [new Uint8Array(9)])),
-      'more than asked for': parts((all) => [...all, ...all]),
-      'one for all': parts((all) => all.map(() => new Uint8Array(1000))),
-      'longer than asked for': parts((all) => (all.length > 1 ? all.map(() => new Uint8Array(MIB)) : all)),
+  it('H19: that send corrupt, wrong, extra or empty chunks are logged, and not asked again', () => {
+    const lies: Record<string, ReturnType<typeof chunks>> = {
+      damaged: chunks((all) => all.map((bytes) => Uint8Array.from(bytes, (byte) => byte ^ 1))),
+      'cut off': chunks((all) => all.map((bytes) => bytes.subarray(0, -1))),
+      'in another order': chunks((all) => (all.length > 1 ? [...all].reverse() : [new Uint8Array(9)])),
+      'more than asked for': chunks((all) => [...all, ...all]),
+      'one for all': chunks((all) => all.map(() => new Uint8Array(1000))),
+      'longer than asked for': chunks((all) => (all.length > 1 ? all.map(() => new Uint8Array(MIB)) : all)),
     };
     for (const lie of Object.values(lies)) {
       const world = bench();
@@ -245,10 +245,10 @@ describe('peers', () => {
     }
   });
 
-  it('H19: that lack the parts they offered are logged once, retried later, and not blamed', () => {
+  it('H19: that lack the chunks they offered are logged once, retried later, and not blamed', () => {
     const world = bench();
     const a = world.add('a');
-    a.lie = parts((all) => all.map(() => new Uint8Array(0)));
+    a.lie = chunks((all) => all.map(() => new Uint8Array(0)));
     world.joiner.start();
     world.run(3_000);
     expect(world.joiner.end).toBeNull();
@@ -279,7 +279,7 @@ describe('memory', () => {
     world.joiner.putMs = 2_000;
     let most = 0;
     world.joiner.onPut = () => {
-      most = Math.max(most, world.partBytes() - world.joiner.storedBytes);
+      most = Math.max(most, world.chunkBytes() - world.joiner.storedBytes);
     };
     world.joiner.start();
     world.run(600_000);
@@ -308,8 +308,8 @@ describe('memory', () => {
     world.joiner.start();
     world.run();
     expect(world.joiner.end).toEqual(DONE);
-    const lengthOf = (names: readonly PartName[]): number =>
-      names.reduce((sum, name) => sum + (CHECKPOINT.parts.get(name)?.length ?? 0), 0);
+    const lengthOf = (names: readonly ChunkName[]): number =>
+      names.reduce((sum, name) => sum + (CHECKPOINT.chunks.get(name)?.length ?? 0), 0);
     const open = new Map<number, number>();
     let most = 0;
     for (const { to, message } of world.delivered) {
@@ -328,7 +328,7 @@ describe('memory', () => {
 describe('when checkpoints are superseded, a session', () => {
   const younger = checkpointAt(SOURCE[799], 15_000, (i) => i % 100 < 10);
 
-  it('H24: switches to the newer one and keeps the shared parts', () => {
+  it('H24: switches to the newer one and keeps the shared chunks', () => {
     const world = bench({ options: { batchBytes: 64 * KIB } });
     const providers = ['a', 'b', 'leader'].map((name) => world.add(name));
     for (const provider of providers) provider.bytesPerMs = 1_000;
@@ -341,9 +341,9 @@ describe('when checkpoints are superseded, a session', () => {
     expect(world.joiner.end).toEqual(DONE);
     expect(world.joiner.installs.map(({ at }) => at.index)).toEqual([800]);
     expectSound(world, CHECKPOINT, younger);
-    const all = new Map([...CHECKPOINT.parts, ...younger.parts]);
+    const all = new Map([...CHECKPOINT.chunks, ...younger.chunks]);
     const different = [...all.values()].reduce((sum, { length }) => sum + length, 0);
-    expect(world.partBytes()).toBeLessThan(different);
+    expect(world.chunkBytes()).toBeLessThan(different);
   });
 
   it('H24: leaks no space in a small window', () => {
@@ -372,7 +372,7 @@ describe('when checkpoints are superseded, a session', () => {
     expect(world.joiner.installs.map(({ at }) => at.index)).toEqual([500]);
   });
 
-  it('H24: abandons one that is too old to install, and keeps the shared parts', () => {
+  it('H24: abandons one that is too old to install, and keeps the shared chunks', () => {
     const world = bench();
     world.add('a').replace(younger, 1);
     world.joiner.oldestGood = 800;
@@ -407,7 +407,7 @@ describe('when checkpoints are superseded, a session', () => {
     expect(failed.details).toMatchObject({ bytesPerSecond: expect.any(Number), moves: expect.any(Number) });
   });
 
-  it('H24: does not fail while a slow disk is still reporting the local parts', () => {
+  it('H24: does not fail while a slow disk is still reporting the local chunks', () => {
     const older = checkpointAt(SOURCE[499], 500);
     const world = bench({ checkpoints: [older], own: [older] });
     const { store } = world.joiner;
@@ -437,7 +437,7 @@ describe('when checkpoints are superseded, a session', () => {
     });
   });
 
-  it('tries an install three times if the rejection names no part', () => {
+  it('tries an install three times if the rejection names no chunk', () => {
     const refused = () => new SmaltiError('SYNC_REFUSED', 'planted');
     for (const times of [2, 3]) {
       const world = bench();
@@ -472,7 +472,7 @@ describe('writers', () => {
     expect(CHECKPOINT.bytes / seconds).toBeGreaterThan(0.7 * 256 * KIB);
   });
 
-  it('H28: while the group commits, parts are fetched at a bounded rate', () => {
+  it('H28: while the group commits, chunks are fetched at a bounded rate', () => {
     const world = bench({ options: { busyBytesPerSecond: 512 * KIB }, position: 600, ceiling: 600 });
     for (const name of ['a', 'leader']) world.add(name);
     world.joiner.start();

@@ -1,9 +1,9 @@
 import {
   type Anchor,
-  DamagedPart,
+  type ChunkName,
+  DamagedChunk,
   invariant,
   NO_HARD_STATE,
-  type PartName,
   SmaltiError,
   type SnapshotLease,
   type SnapshotWriter,
@@ -72,11 +72,11 @@ export class Joiner extends BenchJoiner<SnapshotSyncMessage> {
       has: (name) => store.has(name),
       get: (name, done) => store.get(name, this.answer(done)),
       lease: (root, until) => this.#lease(root, until),
-      put: (parts, done) => this.#put(parts, this.answer(done)),
+      put: (chunks, done) => this.#put(chunks, this.answer(done)),
     };
   }
 
-  #lease(root: PartName | null, until: number): SnapshotLease {
+  #lease(root: ChunkName | null, until: number): SnapshotLease {
     const { now } = this.#bench.sim;
     for (const [lease, end] of this.#leases) if (end <= now) this.#leases.delete(lease);
     invariant(this.#leases.size < MAX_LEASES, 'a session has so many leases at most');
@@ -96,8 +96,8 @@ export class Joiner extends BenchJoiner<SnapshotSyncMessage> {
     return owned;
   }
 
-  #put(parts: ReadonlyMap<PartName, Uint8Array>, done: StoreCallback): void {
-    const bytes = [...parts.values()].reduce((sum, { length }) => sum + length, 0);
+  #put(chunks: ReadonlyMap<ChunkName, Uint8Array>, done: StoreCallback): void {
+    const bytes = [...chunks.values()].reduce((sum, { length }) => sum + length, 0);
     const within = this.#putting === 0 || this.#putting + bytes <= MAX_PUT_BYTES;
     invariant(within, 'a session has so much under way at most');
     this.#putting += bytes;
@@ -108,7 +108,7 @@ export class Joiner extends BenchJoiner<SnapshotSyncMessage> {
       this.#putting -= bytes;
       done(error);
     };
-    this.#bench.sim.schedule(this.putMs, 'put', () => store.put(parts, reported));
+    this.#bench.sim.schedule(this.putMs, 'put', () => store.put(chunks, reported));
   }
 
   protected override install(anchor: Anchor, done: StoreCallback): void {
@@ -130,19 +130,19 @@ export class Joiner extends BenchJoiner<SnapshotSyncMessage> {
   /** Checks all chunks, and returns the error that the runtime would report, or null. */
   #faultOf(anchor: Anchor): SmaltiError | null {
     if (anchor.at.index < this.oldestGood) return new SmaltiError('SYNC_REFUSED', 'it is too old');
-    const { parts } = this.store.data;
+    const { parts: chunks } = this.store.data;
     const walk = verifyCheckpoint(anchor.root, simHasher);
     try {
       for (let step = walk.next(); step.done !== true; ) {
         step =
           'get' in step.value
-            ? walk.next(step.value.get.map((name) => parts.get(name) ?? null))
+            ? walk.next(step.value.get.map((name) => chunks.get(name) ?? null))
             : walk.next();
       }
     } catch (error) {
-      if (!(error instanceof DamagedPart)) throw error;
+      if (!(error instanceof DamagedChunk)) throw error;
       // Delete the chunk, as any store does when a read finds it corrupt.
-      parts.delete(error.part);
+      chunks.delete(error.part);
       return new SmaltiError('SYNC_REFUSED', error.message, { details: { part: error.part } });
     }
     return null;

@@ -76,9 +76,9 @@ describe('a checkpoint', () => {
     lease(OLD);
     bench.sim.call((done) => provider.store.drop(OLD.at, done));
     bench.pass(9_000);
-    expect([...OLD.parts.keys()].every((name) => provider.store.has(name))).toBe(true);
+    expect([...OLD.chunks.keys()].every((name) => provider.store.has(name))).toBe(true);
     bench.pass(5_000);
-    expect([...OLD.parts.keys()].every((name) => provider.store.has(name))).toBe(false);
+    expect([...OLD.chunks.keys()].every((name) => provider.store.has(name))).toBe(false);
   });
 
   it('H27: can be fetched completely by the session that leased it, even after it was dropped', () => {
@@ -87,7 +87,7 @@ describe('a checkpoint', () => {
     bench.joiner.start();
     bench.pass(1_000);
     bench.sim.call((done) => provider.store.drop(OLD.at, done));
-    bench.keep(provider.store, NEW.parts, NEW.manifest);
+    bench.keep(provider.store, NEW.chunks, NEW.manifest);
     bench.anchor = { at: NEW.at, root: NEW.root };
     bench.run();
     expect(bench.joiner.end).toEqual({ done: { index: 1_000, term: 1 } });
@@ -124,7 +124,7 @@ describe('a checkpoint', () => {
     other.bytesPerMs = 20;
     bench.joiner.start();
     bench.pass(1_000);
-    for (const { store } of [provider, other]) bench.keep(store, NEW.parts, NEW.manifest);
+    for (const { store } of [provider, other]) bench.keep(store, NEW.chunks, NEW.manifest);
     expect([word(), other.provider.safeToPrunePrefix?.(other.cx)]).toEqual([300, 300]);
     bench.joiner.stop();
     bench.pass(1_000);
@@ -136,10 +136,10 @@ describe('a checkpoint', () => {
       OLD,
     ]);
     lease(OLD, 'j1');
-    bench.keep(provider.store, NEW.parts, NEW.manifest);
+    bench.keep(provider.store, NEW.chunks, NEW.manifest);
     const third = checkpointAt(SOURCE[799], 2_000, (i) => i < 500);
     lease(NEW, 'j2');
-    bench.keep(provider.store, third.parts, third.manifest);
+    bench.keep(provider.store, third.chunks, third.manifest);
     // Each checkpoint was the newest when it was leased. Now both count against the limit, and the earlier lease has priority.
     bench.pass(6_000);
     lease(OLD, 'j1');
@@ -183,7 +183,7 @@ describe('a checkpoint', () => {
   });
 });
 
-it('H24: keeps its fetched parts for as long as the session is fetching', () => {
+it('H24: keeps its fetched chunks for as long as the session is fetching', () => {
   const bench = new Bench({ source: SOURCE, checkpoints: [NEW], options: { windowBytes: 64 * 1024 } });
   for (const name of ['a', 'leader']) bench.add(name);
   const { joiner, sim } = bench;

@@ -1,17 +1,17 @@
-import { DecodeError, type PartName, toHex } from '@smalti/core';
+import { type ChunkName, DecodeError, toHex } from '@smalti/core';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { smalti } from '../src/generated/messages.js';
 import {
+  CHUNK_OVERHEAD_BYTES,
+  CHUNKS_OVERHEAD_BYTES,
   MAX_NAMES,
   messageCodec,
-  PART_OVERHEAD_BYTES,
-  PARTS_OVERHEAD_BYTES,
   type SnapshotSyncMessage,
 } from '../src/messages.ts';
 
 const number = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER });
-const name = fc.uint8Array({ minLength: 32, maxLength: 32 }).map((bytes) => toHex(bytes) as PartName);
+const name = fc.uint8Array({ minLength: 32, maxLength: 32 }).map((bytes) => toHex(bytes) as ChunkName);
 const at = fc.record({ index: number, term: fc.nat() });
 const bytes = fc.uint8Array({ maxLength: 40 });
 const ids = { nonce: number, id: number };
@@ -79,12 +79,16 @@ describe('messages', () => {
     );
   });
 
-  it('with parts match the protobuf encoding', () => {
+  it('with chunks match the protobuf encoding', () => {
     const several = fc.array(bytes, { minLength: 1, maxLength: 20 });
     fc.assert(
-      fc.property(number, number, several, (nonce, id, parts) => {
-        const plain = smalti.snapshotsync.v1.SnapshotSyncMessage.encode({ parts: { nonce, id, parts } });
-        expect(toHex(messageCodec.encode({ type: 'parts', nonce, id, parts }))).toBe(toHex(plain.finish()));
+      fc.property(number, number, several, (nonce, id, chunks) => {
+        const plain = smalti.snapshotsync.v1.SnapshotSyncMessage.encode({
+          parts: { nonce, id, parts: chunks },
+        });
+        expect(toHex(messageCodec.encode({ type: 'parts', nonce, id, parts: chunks }))).toBe(
+          toHex(plain.finish()),
+        );
       }),
       { numRuns: 50 },
     );
@@ -128,14 +132,14 @@ describe('messages', () => {
     }
   });
 
-  it('with parts stay within the declared overhead', () => {
+  it('with chunks stay within the declared overhead', () => {
     const most = Number.MAX_SAFE_INTEGER;
     for (const lengths of [[0], [1, 2, 3], [100_000, 5], [300_000]]) {
-      const parts = lengths.map((length) => new Uint8Array(length));
-      const all = lengths.reduce((sum, length) => sum + length + PART_OVERHEAD_BYTES, PARTS_OVERHEAD_BYTES);
-      expect(messageCodec.encode({ type: 'parts', nonce: most, id: most, parts }).length).toBeLessThanOrEqual(
-        all,
-      );
+      const chunks = lengths.map((length) => new Uint8Array(length));
+      const all = lengths.reduce((sum, length) => sum + length + CHUNK_OVERHEAD_BYTES, CHUNKS_OVERHEAD_BYTES);
+      expect(
+        messageCodec.encode({ type: 'parts', nonce: most, id: most, parts: chunks }).length,
+      ).toBeLessThanOrEqual(all);
     }
   });
 });

@@ -1,11 +1,11 @@
 import type { MemorySnapshotStore } from '@smalti/storage-memory';
-import { BenchProvider, type ProviderPart as Entries } from '@smalti/sync-harness';
+import { BenchProvider, type ProviderOptions as Entries } from '@smalti/sync-harness';
 import type { SnapshotSyncMessage } from '../src/index.ts';
 import type { Bench } from './bench.ts';
 import type { Checkpoint } from './checkpoint-at.ts';
 
 /** What a provider has. Default: all checkpoints of the bench, and the entries after the last one. */
-export interface ProviderPart extends Entries {
+export interface ProviderOptions extends Entries {
   readonly checkpoints?: readonly Checkpoint[];
 }
 
@@ -14,11 +14,11 @@ export class Provider extends BenchProvider<SnapshotSyncMessage> {
   readonly store: MemorySnapshotStore;
   readonly #bench: Bench;
 
-  constructor(bench: Bench, name: string, part: ProviderPart) {
-    const { checkpoints = bench.checkpoints } = part;
-    const { first = (checkpoints.at(-1)?.at.index ?? 0) + 1 } = part;
+  constructor(bench: Bench, name: string, options: ProviderOptions) {
+    const { checkpoints = bench.checkpoints } = options;
+    const { first = (checkpoints.at(-1)?.at.index ?? 0) + 1 } = options;
     const store = bench.openStore(bench.sim.node(name), checkpoints);
-    super(bench, name, { ...part, first }, store);
+    super(bench, name, { ...options, first }, store);
     this.#bench = bench;
     this.store = store;
   }
@@ -33,10 +33,10 @@ export class Provider extends BenchProvider<SnapshotSyncMessage> {
   /** Adds a complete checkpoint and drops older ones. */
   replace(checkpoint: Checkpoint, keep = 0): void {
     this.store.data.manifests = keep === 0 ? [] : this.store.data.manifests.slice(-keep);
-    this.#bench.keep(this.store, checkpoint.parts, checkpoint.manifest);
+    this.#bench.keep(this.store, checkpoint.chunks, checkpoint.manifest);
     if (keep > 0) return;
     for (const name of [...this.store.data.parts.keys()]) {
-      if (!checkpoint.parts.has(name)) this.store.data.parts.delete(name);
+      if (!checkpoint.chunks.has(name)) this.store.data.parts.delete(name);
     }
   }
 }

@@ -1,4 +1,4 @@
-import type { PartName } from '@smalti/core';
+import type { ChunkName } from '@smalti/core';
 import { identityOf, makeLog } from '@smalti/sync-harness';
 import { describe, expect, it } from 'vitest';
 import type { SnapshotSyncMessage, SnapshotSyncOptions } from '../src/index.ts';
@@ -8,13 +8,13 @@ import { checkpointAt } from './checkpoint-at.ts';
 const SOURCE = makeLog(600);
 const OLD = checkpointAt(SOURCE[299], 500);
 const NEW = checkpointAt(SOURCE[499], 500, (i) => i < 100);
-const NAMES = [...NEW.parts.keys()];
+const NAMES = [...NEW.chunks.keys()];
 
 /** Returns a sync provider. The test itself plays the joining node. */
 function guest(options: SnapshotSyncOptions = {}, maxMessageBytes = 100_000) {
   const bench = new Bench({ source: SOURCE, checkpoints: [OLD, NEW], options, maxMessageBytes });
   const provider = bench.add('a');
-  const fetch = (id: number, names: readonly PartName[], maxBytes = 50_000): SnapshotSyncMessage => {
+  const fetch = (id: number, names: readonly ChunkName[], maxBytes = 50_000): SnapshotSyncMessage => {
     return { type: 'fetch', nonce: 1, id, names, maxBytes };
   };
   const ask = (...all: SnapshotSyncMessage[]) => {
@@ -62,19 +62,19 @@ describe('a provider', () => {
     ]);
   });
 
-  it('sends parts in request order, with an empty value for each missing one', () => {
+  it('sends chunks in request order, with an empty value for each missing one', () => {
     const { fetch, ask, answers } = guest();
-    const missing = '0'.repeat(64) as PartName;
-    ask(fetch(1, [NAMES[2] as PartName, missing, NAMES[0] as PartName]));
+    const missing = '0'.repeat(64) as ChunkName;
+    ask(fetch(1, [NAMES[2] as ChunkName, missing, NAMES[0] as ChunkName]));
     const [, answer] = answers();
     expect(lengths(answer)).toEqual([
-      NEW.parts.get(NAMES[2] as PartName)?.length,
+      NEW.chunks.get(NAMES[2] as ChunkName)?.length,
       0,
-      NEW.parts.get(NAMES[0] as PartName)?.length,
+      NEW.chunks.get(NAMES[0] as ChunkName)?.length,
     ]);
   });
 
-  it('respects the size limits of the request, its own options and the transport, but always sends one part', () => {
+  it('respects the size limits of the request, its own options and the transport, but always sends one chunk', () => {
     for (const [maxBytes, batchBytes, maxMessageBytes] of [
       [9_000, 128_000, 100_000],
       [50_000, 9_000, 100_000],
@@ -95,7 +95,7 @@ describe('a provider', () => {
   it('fills the requested byte limit exactly', () => {
     const { fetch, ask, answers } = guest({ batchBytes: 128_000 });
     const names = NAMES.slice(0, 3);
-    const all = names.map((name) => NEW.parts.get(name)?.length ?? 0);
+    const all = names.map((name) => NEW.chunks.get(name)?.length ?? 0);
     const sum = all.reduce((total, length) => total + length, 0);
     ask(fetch(1, names, sum), fetch(2, names, sum - 1));
     expect(answers().slice(1).map(lengths)).toEqual([all, all.slice(0, 2)]);
@@ -106,17 +106,17 @@ describe('a provider', () => {
     ask(
       fetch(
         1,
-        Array.from({ length: 2_000 }, (_, i) => NAMES[i % NAMES.length] as PartName),
+        Array.from({ length: 2_000 }, (_, i) => NAMES[i % NAMES.length] as ChunkName),
       ),
     );
     expect(lengths(answers()[1]).length).toBeGreaterThan(1);
     // 120 chunks are in flight before the first one arrives.
-    expect(provider.partsRead).toBeLessThan(300);
+    expect(provider.chunksRead).toBeLessThan(300);
   });
 
-  it('reports a part as missing if it is too large for any message', () => {
+  it('reports a chunk as missing if it is too large for any message', () => {
     const { fetch, ask, answers } = guest({}, 1_000);
-    const long = NAMES.find((name) => (NEW.parts.get(name)?.length ?? 0) > 2_000) as PartName;
+    const long = NAMES.find((name) => (NEW.chunks.get(name)?.length ?? 0) > 2_000) as ChunkName;
     ask(fetch(1, [long]));
     expect(lengths(answers()[1])).toEqual([0]);
   });
@@ -178,7 +178,7 @@ describe('a provider', () => {
       },
       wakeAfter: (ms) => void bench.sim.schedule(ms, 'wake', () => provider.provider.poll?.(cx)),
     };
-    const names = Array.from({ length: 300 }, (_, i) => NAMES[i % NAMES.length] as PartName);
+    const names = Array.from({ length: 300 }, (_, i) => NAMES[i % NAMES.length] as ChunkName);
     for (const { id } of peers) {
       provider.provider.receive({ type: 'ask', nonce: 1 }, id, cx);
       provider.provider.receive(fetch(1, names, 200_000), id, cx);

@@ -6,7 +6,7 @@ import { checkpointAt } from './checkpoint-at.ts';
 const SOURCE = makeLog(1_000, { 1: 1, 300: 2 });
 
 describe('snapshot sync', () => {
-  it('fetches the parts of the checkpoint from several peers, installs it, and fetches the entries after it', () => {
+  it('fetches the chunks of the checkpoint from several peers, installs it, and fetches the entries after it', () => {
     const bench = new Bench({ source: SOURCE, checkpoints: [checkpointAt(SOURCE[499], 20_000)] });
     for (const name of ['a', 'b', 'leader']) bench.add(name);
     bench.joiner.start();

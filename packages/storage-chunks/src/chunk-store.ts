@@ -1,9 +1,9 @@
 import {
+  type ChunkName,
   type Cursor,
   type DiskLock,
   type Index,
   type Manifest,
-  type PartName,
   type PluginDescriptor,
   type SmaltiError,
   type SnapshotLease,
@@ -12,15 +12,15 @@ import {
   sameCursor,
 } from '@smalti/core';
 import { release, run, type Steps, syncDirectory } from '@smalti/core/steps';
+import type { ChunkIndex } from './chunk-index.ts';
 import { Collector } from './collector.ts';
-import { closed, notWhole } from './errors.ts';
+import { closed, incompleteCheckpoint } from './errors.ts';
 import type { Environment } from './files/environment.ts';
 import type { PackFiles } from './files/pack-files.ts';
 import { putFile, removeFile } from './files/small-files.ts';
 import { encodeManifest, manifestPath, UNFINISHED_MANIFEST } from './format/manifest-file.ts';
 import { Journal } from './journal.ts';
 import { Leases } from './leases.ts';
-import type { PartIndex } from './part-index.ts';
 import { markTree } from './tree-marker.ts';
 
 const DESCRIPTOR: PluginDescriptor = Object.freeze({
@@ -34,7 +34,7 @@ const DESCRIPTOR: PluginDescriptor = Object.freeze({
 export interface ChunkStoreDeps {
   readonly env: Environment;
   readonly lock: DiskLock;
-  readonly index: PartIndex;
+  readonly index: ChunkIndex;
   readonly files: PackFiles;
   /** True if the disk's files have `readNow`. */
   readonly canReadNow: boolean;
@@ -47,7 +47,7 @@ export interface ChunkStoreDeps {
 export class ChunkStore implements SnapshotStore {
   readonly descriptor = DESCRIPTOR;
   readonly durable = true;
-  declare readonly getNow?: (name: PartName) => Uint8Array | null;
+  declare readonly getNow?: (name: ChunkName) => Uint8Array | null;
   readonly #deps: ChunkStoreDeps;
   readonly #journal: Journal;
   readonly #leases: Leases;
@@ -70,7 +70,7 @@ export class ChunkStore implements SnapshotStore {
     this.#journal = new Journal(env, index, files);
     if (deps.canReadNow) this.getNow = (name) => (this.#journal.fault === null ? files.getNow(name) : null);
     this.#leases = new Leases(env.clock, index, () => this.#collector.wake());
-    const roots = (): PartName[] | null =>
+    const roots = (): ChunkName[] | null =>
       this.#unreadable.length > 0 || this.#unsettled !== null
         ? null
         : this.#manifests.map(({ root }) => root);
@@ -90,20 +90,20 @@ export class ChunkStore implements SnapshotStore {
     return this.#manifests;
   }
 
-  has(name: PartName): boolean {
+  has(name: ChunkName): boolean {
     return this.#deps.index.has(name);
   }
 
-  get(name: PartName, done: StoreCallback<Uint8Array | null>): void {
+  get(name: ChunkName, done: StoreCallback<Uint8Array | null>): void {
     const { env, files } = this.#deps;
     const fault = this.#closed ? closed(env.disk.location) : this.#journal.fault;
     if (fault !== null) env.scheduler.endOfTurn(() => done(fault, null));
     else files.get(name, (bytes) => done(null, bytes));
   }
 
-  put(parts: ReadonlyMap<PartName, Uint8Array>, done: StoreCallback): void {
+  put(chunks: ReadonlyMap<ChunkName, Uint8Array>, done: StoreCallback): void {
     // Copy the map, because the caller may change it.
-    this.#journal.put(new Map(parts), done);
+    this.#journal.put(new Map(chunks), done);
   }
 
   commit(manifest: Manifest, done: StoreCallback): void {
@@ -115,7 +115,7 @@ export class ChunkStore implements SnapshotStore {
     this.#journal.submit(() => this.#drop(anchor), done);
   }
 
-  lease(root: PartName | null, untilMs: number): SnapshotLease {
+  lease(root: ChunkName | null, untilMs: number): SnapshotLease {
     if (root !== null) this.#collector.protect(root);
     return this.#leases.take(root, untilMs);
   }
@@ -140,7 +140,7 @@ export class ChunkStore implements SnapshotStore {
     yield* this.#settle();
     // This also marks the checkpoint's chunks as live for a garbage collection round that is in progress.
     const incomplete = yield* markTree(this.#deps, manifest.root);
-    if (incomplete !== null) throw notWhole(manifest.anchor, incomplete.part, incomplete.why);
+    if (incomplete !== null) throw incompleteCheckpoint(manifest.anchor, incomplete.chunk, incomplete.why);
     const path = manifestPath(manifest.anchor.index);
     yield* putFile(disk, path, UNFINISHED_MANIFEST, encodeManifest(manifest, hasher));
     this.#unsettled = manifest;

@@ -1,13 +1,13 @@
-import type { PartName } from '@smalti/core';
-import { call, run, type Steps, Stint, yieldToForeground } from '@smalti/core/steps';
+import type { ChunkName } from '@smalti/core';
+import { call, run, type Steps, TimeSlice, yieldToForeground } from '@smalti/core/steps';
+import type { ChunkIndex, Row } from './chunk-index.ts';
 import { closed } from './errors.ts';
 import { type Environment, TURN_MS } from './files/environment.ts';
 import type { Pack } from './files/pack.ts';
-import type { NamedPart, PackFiles } from './files/pack-files.ts';
+import type { NamedChunk, PackFiles } from './files/pack-files.ts';
 import { bytesInBatch, HEAD_BYTES, roundUp } from './format/batch.ts';
 import type { Journal } from './journal.ts';
 import type { Leases } from './leases.ts';
-import type { PartIndex, Row } from './part-index.ts';
 import { markTree, type Pause } from './tree-marker.ts';
 
 /** The maximum number of index rows examined in one turn of the event loop. */
@@ -23,12 +23,12 @@ const COPY_BYTES = 256 * 1024;
 /** The collector's dependencies. */
 export interface CollectorDeps {
   readonly env: Environment;
-  readonly index: PartIndex;
+  readonly index: ChunkIndex;
   readonly files: PackFiles;
   readonly journal: Journal;
   readonly leases: Leases;
   /** Returns the roots of all manifests, or null while some are unknown. */
-  readonly roots: () => readonly PartName[] | null;
+  readonly roots: () => readonly ChunkName[] | null;
 }
 
 /** The index's logical time and generation when a collection round started. */
@@ -56,7 +56,7 @@ interface Content {
 export class Collector {
   readonly #deps: CollectorDeps;
   /** The leased roots that the current round has not marked yet. */
-  #unmarked = new Set<PartName>();
+  #unmarked = new Set<ChunkName>();
   /** No collection round starts before this time. */
   readonly #notBefore: number;
   #wanted = false;
@@ -79,7 +79,7 @@ export class Collector {
   }
 
   /** Keeps the current round from collecting the tree of a new lease. */
-  protect(root: PartName): void {
+  protect(root: ChunkName): void {
     if (this.#running) this.#unmarked.add(root);
   }
 
@@ -146,8 +146,8 @@ export class Collector {
     const clock = Math.min(index.clock, leases.since);
     // Start in a journal job, because a commit that is half done would mark its tree with the previous generation.
     let generation = 0;
-    const kept = yield* call<readonly PartName[] | null>((done) => {
-      let found: readonly PartName[] | null = null;
+    const kept = yield* call<readonly ChunkName[] | null>((done) => {
+      let found: readonly ChunkName[] | null = null;
       // biome-ignore lint/correctness/useYield: a journal job that does not wait
       function* start(): Steps<void> {
         found = roots();
@@ -170,7 +170,7 @@ export class Collector {
   }
 
   /** Marks a leased tree. If it is incomplete, as during a download, its chunks are only touched, so that a commit still checks them. */
-  *#markLeased(root: PartName, pause?: Pause): Steps<void> {
+  *#markLeased(root: ChunkName, pause?: Pause): Steps<void> {
     this.#unmarked.delete(root);
     const incomplete = yield* markTree(this.#deps, root, pause);
     for (const row of incomplete?.rows ?? []) this.#deps.index.touchRow(row);
@@ -187,7 +187,7 @@ export class Collector {
     const { env, index, files } = this.#deps;
     const contents = new Map<Pack, Content>();
     for (const pack of files.packs) contents.set(pack, { unneeded: [], needed: [], neededBytes: 0 });
-    const timeSlice = new Stint(env.clock, env.scheduler, { ms: TURN_MS, most: MAX_ROWS_PER_TURN });
+    const timeSlice = new TimeSlice(env.clock, env.scheduler, { ms: TURN_MS, most: MAX_ROWS_PER_TURN });
     for (const row of index.rows()) {
       const pack = index.packOf(row);
       const content = pack === null ? undefined : contents.get(pack);
@@ -230,7 +230,7 @@ export class Collector {
   *#forgetNow(pack: Pack, rows: readonly Row[], round: Round): Steps<void> {
     const { index } = this.#deps;
     // The iteration includes roots that are leased while it runs. No chunk can be put during this job, so one walk per root is enough.
-    const walked = new Set<PartName>();
+    const walked = new Set<ChunkName>();
     for (const root of this.#unmarked) {
       if (walked.has(root)) this.#unmarked.delete(root);
       else yield* this.#markLeased(root);
@@ -253,9 +253,9 @@ export class Collector {
   *#copy(pack: Pack, rows: readonly Row[]): Steps<void> {
     const { index, files } = this.#deps;
     const here = rows.filter((row) => index.packOf(row) === pack).map((row) => index.nameOf(row));
-    const parts = yield* files.read(here);
-    const good: NamedPart[] = here.flatMap((name, i) => {
-      const bytes = parts[i] ?? null;
+    const chunks = yield* files.read(here);
+    const good: NamedChunk[] = here.flatMap((name, i) => {
+      const bytes = chunks[i] ?? null;
       return bytes === null ? [] : [[name, bytes] as const];
     });
     yield* files.write(good);
@@ -265,7 +265,7 @@ export class Collector {
     // A later start may be able to read a chunk that was lost during this round. The next round finds out whether a checkpoint needs it.
     if ((pack.damagedIn ?? 0) > round.generation) return;
     // If any chunks were put into the pack, or put again, since the pack was examined, the pack stays until the next collection round.
-    if (pack.parts === 0) yield* this.#deps.files.remove(pack);
+    if (pack.chunks === 0) yield* this.#deps.files.remove(pack);
   }
 
   /** Runs `work` as an exclusive journal job. Returns false if the work failed. */

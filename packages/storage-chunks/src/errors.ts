@@ -1,4 +1,4 @@
-import { type Cursor, DiskError, type PartName, SmaltiError, showCursor } from '@smalti/core';
+import { type ChunkName, type Cursor, DiskError, SmaltiError, showCursor } from '@smalti/core';
 
 /** Returns true if the error only means that the disk is full. */
 export function isFull(error: unknown): error is DiskError {
@@ -25,13 +25,13 @@ export function closed(location: string): SmaltiError {
 }
 
 /** Creates the error `STORAGE_CORRUPT` for a chunk whose name is not the hash of its bytes. Nothing was stored. */
-export function misnamed(name: PartName, actual: PartName): SmaltiError {
+export function misnamed(name: ChunkName, actual: ChunkName): SmaltiError {
   const message = `a chunk was put as ${name}, but its content hashes to ${actual}: nothing was stored`;
   return new SmaltiError('STORAGE_CORRUPT', message, { details: { name, actual } });
 }
 
 /** Creates the error `STORAGE_RANGE` for the commit of an incomplete checkpoint. Nothing was changed. */
-export function notWhole(anchor: Cursor, part: PartName, why: string): SmaltiError {
-  const message = `the checkpoint at ${showCursor(anchor)} is incomplete: chunk ${part} ${why}. Put the chunk, then commit again`;
-  return new SmaltiError('STORAGE_RANGE', message, { retryable: true, details: { anchor, part } });
+export function incompleteCheckpoint(anchor: Cursor, chunk: ChunkName, why: string): SmaltiError {
+  const message = `the checkpoint at ${showCursor(anchor)} is incomplete: chunk ${chunk} ${why}. Put the chunk, then commit again`;
+  return new SmaltiError('STORAGE_RANGE', message, { retryable: true, details: { anchor, part: chunk } });
 }

@@ -1,20 +1,20 @@
 import {
+  type ChunkName,
   DiskError,
+  isCachedAsVerified,
   isNameOf,
-  isVerified,
-  nameOfPart,
-  type PartName,
+  nameOfChunk,
   type SmaltiError,
   type StoreCallback,
 } from '@smalti/core';
-import { run, type Steps, Stint } from '@smalti/core/steps';
+import { run, type Steps, TimeSlice } from '@smalti/core/steps';
+import type { ChunkIndex } from './chunk-index.ts';
 import { closed, failed, full, isFull, misnamed } from './errors.ts';
 import { type Environment, TURN_MS } from './files/environment.ts';
-import type { NamedPart, PackFiles } from './files/pack-files.ts';
-import type { PartIndex } from './part-index.ts';
+import type { NamedChunk, PackFiles } from './files/pack-files.ts';
 
 interface Put {
-  readonly parts: ReadonlyMap<PartName, Uint8Array>;
+  readonly chunks: ReadonlyMap<ChunkName, Uint8Array>;
   readonly done: StoreCallback;
   /** The error with which the whole put is refused, or null. */
   refusal: SmaltiError | null;
@@ -34,7 +34,7 @@ const TURN_BYTES = 256 * 1024;
  */
 export class Journal {
   readonly #env: Environment;
-  readonly #index: PartIndex;
+  readonly #index: ChunkIndex;
   readonly #files: PackFiles;
   readonly #queue: (Put | Job)[] = [];
   #working = false;
@@ -43,7 +43,7 @@ export class Journal {
   #onFault: ((error: SmaltiError) => void) | null = null;
   #idle: (() => void)[] = [];
 
-  constructor(env: Environment, index: PartIndex, files: PackFiles) {
+  constructor(env: Environment, index: ChunkIndex, files: PackFiles) {
     this.#env = env;
     this.#index = index;
     this.#files = files;
@@ -64,8 +64,8 @@ export class Journal {
   }
 
   /** Stores chunks. If any name is not the hash of its bytes, none of the chunks is stored. */
-  put(parts: ReadonlyMap<PartName, Uint8Array>, done: StoreCallback): void {
-    this.#submit({ parts, done, refusal: null });
+  put(chunks: ReadonlyMap<ChunkName, Uint8Array>, done: StoreCallback): void {
+    this.#submit({ chunks, done, refusal: null });
   }
 
   /** Runs `work` exclusively, after everything submitted earlier has completed. */
@@ -109,7 +109,7 @@ export class Journal {
       }
       // The jobs may have finished synchronously. Defer the callbacks so that they never run inside the submitter's call.
       this.#env.scheduler.endOfTurn(() => {
-        for (const job of jobs) job.done(storeError ?? ('parts' in job ? job.refusal : null));
+        for (const job of jobs) job.done(storeError ?? ('chunks' in job ? job.refusal : null));
         this.#reportFault();
         this.#next();
       });
@@ -136,7 +136,7 @@ export class Journal {
     const [first] = jobs;
     if (first === undefined || 'work' in first) return jobs;
     let bytes = putBytes(first);
-    for (let next = this.#queue[0]; next !== undefined && 'parts' in next; next = this.#queue[0]) {
+    for (let next = this.#queue[0]; next !== undefined && 'chunks' in next; next = this.#queue[0]) {
       bytes += putBytes(next);
       if (bytes > this.#env.options.batchBytes) break;
       jobs.push(...this.#queue.splice(0, 1));
@@ -147,18 +147,18 @@ export class Journal {
   *#work(jobs: readonly (Put | Job)[]): Steps<void> {
     yield* this.#files.indexFiles.removeDistrusted();
     this.#index.clock += 1;
-    const fresh = new Map<PartName, Uint8Array>();
+    const fresh = new Map<ChunkName, Uint8Array>();
     for (const job of jobs) {
       if ('work' in job) yield* job.work();
       else if (yield* this.#verify(job)) {
         // Do not discard good bytes in favour of an unverified copy. The read removes a damaged copy from the index.
-        const unread = [...job.parts.keys()].filter((name) => this.#index.isUnread(name));
+        const unread = [...job.chunks.keys()].filter((name) => this.#index.isUnread(name));
         if (unread.length > 0) yield* this.#files.read(unread);
-        for (const [name, bytes] of job.parts) if (!this.#index.touch(name)) fresh.set(name, bytes);
+        for (const [name, bytes] of job.chunks) if (!this.#index.touch(name)) fresh.set(name, bytes);
       }
     }
-    const parts: NamedPart[] = [...fresh];
-    if (parts.length > 0) yield* this.#files.write(parts);
+    const chunks: NamedChunk[] = [...fresh];
+    if (chunks.length > 0) yield* this.#files.write(chunks);
     yield* this.#files.writeIndexFiles();
   }
 
@@ -168,11 +168,11 @@ export class Journal {
    */
   *#verify(put: Put): Steps<boolean> {
     const { clock, scheduler, hasher } = this.#env;
-    const timeSlice = new Stint(clock, scheduler, { ms: TURN_MS, most: TURN_BYTES });
-    for (const [name, bytes] of put.parts) {
-      if (isVerified(name, bytes)) continue;
+    const timeSlice = new TimeSlice(clock, scheduler, { ms: TURN_MS, most: TURN_BYTES });
+    for (const [name, bytes] of put.chunks) {
+      if (isCachedAsVerified(name, bytes)) continue;
       if (!isNameOf(name, bytes, hasher)) {
-        put.refusal = misnamed(name, nameOfPart(bytes, hasher));
+        put.refusal = misnamed(name, nameOfChunk(bytes, hasher));
         return false;
       }
       if (timeSlice.did(bytes.length)) yield* timeSlice.rest();
@@ -181,8 +181,8 @@ export class Journal {
   }
 }
 
-function putBytes({ parts }: Put): number {
+function putBytes({ chunks }: Put): number {
   let bytes = 0;
-  for (const part of parts.values()) bytes += part.length;
+  for (const chunk of chunks.values()) bytes += chunk.length;
   return bytes;
 }

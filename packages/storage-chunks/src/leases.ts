@@ -1,8 +1,8 @@
-import type { Clock, PartName, SnapshotLease } from '@smalti/core';
-import type { PartIndex } from './part-index.ts';
+import type { ChunkName, Clock, SnapshotLease } from '@smalti/core';
+import type { ChunkIndex } from './chunk-index.ts';
 
 interface Held {
-  readonly root: PartName | null;
+  readonly root: ChunkName | null;
   /** The value of the chunk index's logical clock when the lease was taken. */
   readonly since: number;
   until: number;
@@ -11,18 +11,18 @@ interface Held {
 /** The leases that protect chunks which no manifest references. */
 export class Leases {
   readonly #clock: Pick<Clock, 'now'>;
-  readonly #index: PartIndex;
+  readonly #index: ChunkIndex;
   readonly #onChange: () => void;
   readonly #held = new Set<Held>();
 
   /** `onChange` is called when a lease is taken or released. */
-  constructor(clock: Pick<Clock, 'now'>, index: PartIndex, onChange: () => void) {
+  constructor(clock: Pick<Clock, 'now'>, index: ChunkIndex, onChange: () => void) {
     this.#clock = clock;
     this.#index = index;
     this.#onChange = onChange;
   }
 
-  take(root: PartName | null, untilMs: number): SnapshotLease {
+  take(root: ChunkName | null, untilMs: number): SnapshotLease {
     this.#index.clock += 1;
     const held: Held = { root, since: this.#index.clock, until: untilMs };
     this.#held.add(held);
@@ -40,7 +40,7 @@ export class Leases {
   }
 
   /** The roots of all leased trees. */
-  get roots(): readonly PartName[] {
+  get roots(): readonly ChunkName[] {
     this.#dropEnded();
     return [...this.#held].flatMap(({ root }) => root ?? []);
   }

@@ -20,6 +20,7 @@ import {
   syncDirectory,
   UNFINISHED_IDENTITY_FILE,
 } from '@smalti/core/steps';
+import { ChunkIndex } from './chunk-index.ts';
 import { ChunkStore } from './chunk-store.ts';
 import { failed, full } from './errors.ts';
 import type { Environment } from './files/environment.ts';
@@ -27,7 +28,6 @@ import { type ChunksOwner, directoryOf, encodeIdentity, ownerIn } from './files/
 import { PackFiles } from './files/pack-files.ts';
 import { replaceFile } from './files/small-files.ts';
 import { type ChunksOptions, checkOptions } from './options.ts';
-import { PartIndex } from './part-index.ts';
 import { recover } from './recovery.ts';
 
 /** The arguments of {@link openChunks}. */
@@ -100,7 +100,7 @@ function* openSteps(given: OpenChunks): Steps<SnapshotStore> {
     canReadNow = typeof file.readNow === 'function';
   });
   const { lock, identity } = yield* enterDirectory(watched, directoryOf(owner, disk.location, hasher));
-  const index = new PartIndex();
+  const index = new ChunkIndex();
   const files = new PackFiles(env, index);
   try {
     if (identity !== null) yield* syncDirectory(disk);

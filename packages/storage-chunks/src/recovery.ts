@@ -1,11 +1,12 @@
-import { DiskError, type Index, type Manifest, nameOfPart, type PartName } from '@smalti/core';
+import { type ChunkName, DiskError, type Index, type Manifest, nameOfChunk } from '@smalti/core';
 import { list, open, read, readFile, type Steps, size, unlink } from '@smalti/core/steps';
+import type { ChunkIndex } from './chunk-index.ts';
 import type { Environment } from './files/environment.ts';
 import { type Pack, packNumber, packPath } from './files/pack.ts';
-import type { NamedPart, PackFiles } from './files/pack-files.ts';
+import type { NamedChunk, PackFiles } from './files/pack-files.ts';
 import { replaceFile } from './files/small-files.ts';
 import { type BatchHead, decodeHead, HEAD_BYTES, readBody, roundUp, SECTOR_BYTES } from './format/batch.ts';
-import { type ListedBatch, listedPart } from './format/index-file.ts';
+import { type ListedBatch, listedChunk } from './format/index-file.ts';
 import {
   decodeManifest,
   encodeManifest,
@@ -13,7 +14,6 @@ import {
   manifestPath,
   UNFINISHED_MANIFEST,
 } from './format/manifest-file.ts';
-import type { PartIndex } from './part-index.ts';
 
 /** The number of bytes read at a time when scanning for a batch header. */
 const SCAN_WINDOW_BYTES = 64 * 1024;
@@ -21,7 +21,7 @@ const SCAN_WINDOW_BYTES = 64 * 1024;
 /** The batch with the highest number. Only this batch can be readable from the page cache without being durable. */
 interface Newest {
   sequence: number;
-  parts: readonly NamedPart[];
+  chunks: readonly NamedChunk[];
 }
 
 /** The manifests of a directory. */
@@ -35,9 +35,9 @@ export interface FoundManifests {
  * Finds the chunks and manifests of a directory. Damaged chunks, and damaged or unreadable manifests, are treated as missing. The newest
  * batch and the manifests are rewritten, because after a kill or a failed fsync they may exist only in the page cache.
  */
-export function* recover(env: Environment, index: PartIndex, files: PackFiles): Steps<FoundManifests> {
+export function* recover(env: Environment, index: ChunkIndex, files: PackFiles): Steps<FoundManifests> {
   const names = yield* list(env.disk);
-  const newest: Newest = { sequence: 0, parts: [] };
+  const newest: Newest = { sequence: 0, chunks: [] };
   // Read the packs in the order they were written, so that the later of two copies of a chunk wins.
   const numbers = names.flatMap((name) => packNumber(name) ?? []).sort((a, b) => a - b);
   const { indexFiles } = files;
@@ -53,7 +53,7 @@ export function* recover(env: Environment, index: PartIndex, files: PackFiles): 
   // The newest batch may not be durable.
   indexFiles.omit(newest.sequence);
   files.goOnAfter(newest.sequence);
-  if (newest.parts.length > 0) yield* files.write(newest.parts);
+  if (newest.chunks.length > 0) yield* files.write(newest.chunks);
   const found = yield* readManifests(env, names);
   // Index files come last, so that they do not take the space that the start needs.
   yield* files.writeIndexFiles();
@@ -63,7 +63,7 @@ export function* recover(env: Environment, index: PartIndex, files: PackFiles): 
 function* openPack({ disk }: Environment, number: number): Steps<Pack> {
   const file = yield* open(disk, packPath(number), 'existing');
   const allocated = yield* size(file);
-  return { number, file, end: 0, allocated, parts: 0, reading: 0, removed: false };
+  return { number, file, end: 0, allocated, chunks: 0, reading: 0, removed: false };
 }
 
 /**
@@ -72,7 +72,7 @@ function* openPack({ disk }: Environment, number: number): Steps<Pack> {
  */
 function* readPack(
   env: Environment,
-  index: PartIndex,
+  index: ChunkIndex,
   pack: Pack,
   listed: ReadonlyMap<number, ListedBatch>,
   newest: Newest,
@@ -90,21 +90,21 @@ function* readPack(
       const bodyBytes = Math.min(head.bodyBytes, length - at - HEAD_BYTES);
       const entry = listed.get(at);
       // A listed batch needs no rewrite: it was synced or rewritten before it was listed.
-      let toRewrite: readonly { readonly name: PartName; readonly bytes: Uint8Array }[] = [];
+      let toRewrite: readonly { readonly name: ChunkName; readonly bytes: Uint8Array }[] = [];
       if (entry !== undefined && isSameHead(entry.head, head) && bodyBytes === head.bodyBytes) {
-        for (const part of entry.parts) index.set(part.name, pack, at + part.at, part.length, true);
+        for (const chunk of entry.chunks) index.set(chunk.name, pack, at + chunk.at, chunk.length, true);
         intact.push(entry);
       } else {
         const { good, isIntact } = checkBody(env, yield* read(pack.file, at + HEAD_BYTES, bodyBytes), head);
-        const parts = good.map(listedPart);
-        for (const part of parts) index.set(part.name, pack, at + part.at, part.length);
-        if (isIntact) intact.push({ at, head, parts });
+        const chunks = good.map(listedChunk);
+        for (const chunk of chunks) index.set(chunk.name, pack, at + chunk.at, chunk.length);
+        if (isIntact) intact.push({ at, head, chunks });
         hasUnlisted ||= isIntact;
         toRewrite = good;
       }
       if (head.sequence > newest.sequence) {
         newest.sequence = head.sequence;
-        newest.parts = toRewrite.map(({ name, bytes }) => [name, bytes]);
+        newest.chunks = toRewrite.map(({ name, bytes }) => [name, bytes]);
       }
       pack.end = at + roundUp(HEAD_BYTES + head.bodyBytes);
     }
@@ -140,14 +140,14 @@ function* findHead(
 
 /** Returns a batch's good chunks: all if its CRC matches, and otherwise only those whose hash matches their name. */
 function checkBody({ hasher, logger, meter }: Environment, body: Uint8Array, head: BatchHead) {
-  const parts = readBody(body);
+  const chunks = readBody(body);
   if (body.length === head.bodyBytes && hasher.crc32(body) === head.bodyCrc)
-    return { good: parts, isIntact: true };
-  const good = parts.filter(({ name, bytes }) => nameOfPart(bytes, hasher) === name);
+    return { good: chunks, isIntact: true };
+  const good = chunks.filter(({ name, bytes }) => nameOfChunk(bytes, hasher) === name);
   meter.count('chunks.damaged_batches');
   logger.warn('a batch of chunks is damaged', {
     batch: head.sequence,
-    parts: parts.length,
+    parts: chunks.length,
     good: good.length,
   });
   return { good, isIntact: false };

@@ -1,5 +1,5 @@
 import { THOROUGH } from '@smalti/config/thorough';
-import type { PartName, SmaltiError, SnapshotStore } from '@smalti/core';
+import type { ChunkName, SmaltiError, SnapshotStore } from '@smalti/core';
 import { SimRandom } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { type Checkpoint, checkpoint, SMALL, World } from './world.ts';
@@ -8,8 +8,8 @@ const FOREVER = Number.POSITIVE_INFINITY;
 /** At this rate, a collection round takes seconds. */
 const SLOW = { ...SMALL, collectBytesPerSecond: 4096 };
 
-function absent(store: SnapshotStore, { parts }: Checkpoint): PartName[] {
-  return [...parts.keys()].filter((name) => !store.has(name));
+function absent(store: SnapshotStore, { chunks }: Checkpoint): ChunkName[] {
+  return [...chunks.keys()].filter((name) => !store.has(name));
 }
 
 /** Returns false if the store refuses the checkpoint as incomplete. */
@@ -31,12 +31,12 @@ describe('a collection round that is slower than checkpoints', () => {
   const [kept, garbage] = [checkpoint(1, 200), checkpoint(2, 200)];
 
   /** Returns a store whose collector is still marking `kept`. The chunks of `garbage`, except for `without`, are stored. */
-  function duringRound(without?: PartName) {
+  function duringRound(without?: ChunkName) {
     const world = new World();
     const store = world.open(SLOW);
     const lease = store.lease(null, FOREVER);
     world.keep(store, kept);
-    world.call((done) => store.put(new Map([...garbage.parts].filter(([name]) => name !== without)), done));
+    world.call((done) => store.put(new Map([...garbage.chunks].filter(([name]) => name !== without)), done));
     world.collect();
     lease.release();
     world.collect(50);
@@ -50,7 +50,9 @@ describe('a collection round that is slower than checkpoints', () => {
       else store.lease(kept.manifest.root, FOREVER).release();
       world.collect(100);
     }
-    expect(absent(store, garbage)).toEqual([...garbage.parts.keys()].filter((name) => !kept.parts.has(name)));
+    expect(absent(store, garbage)).toEqual(
+      [...garbage.chunks.keys()].filter((name) => !kept.chunks.has(name)),
+    );
     expect(world.missing(store, kept)).toEqual([]);
   });
 
@@ -73,17 +75,17 @@ describe('a collection round that is slower than checkpoints', () => {
     // The collector marks the leased trees in order, so this one delays the sweep.
     const other = checkpoint(11, 200);
     store.lease(other.manifest.root, FOREVER);
-    world.call((done) => store.put(other.parts, done));
-    world.call((done) => store.put(new Map([...garbage.parts].filter(([name]) => name !== root)), done));
+    world.call((done) => store.put(other.chunks, done));
+    world.call((done) => store.put(new Map([...garbage.chunks].filter(([name]) => name !== root)), done));
     world.collect(600);
-    world.call((done) => store.put(new Map([[root, garbage.parts.get(root) as Uint8Array]]), done));
+    world.call((done) => store.put(new Map([[root, garbage.chunks.get(root) as Uint8Array]]), done));
     rootless.release();
     world.collect();
     expect(absent(store, garbage)).toEqual([]);
   });
 
   it('keeps a download that was leased while incomplete, and then completed and committed', () => {
-    for (const [name, bytes] of [...garbage.parts].filter(([name]) => !kept.parts.has(name)).slice(-8)) {
+    for (const [name, bytes] of [...garbage.chunks].filter(([name]) => !kept.chunks.has(name)).slice(-8)) {
       const { world, store } = duringRound(name);
       const lease = store.lease(garbage.manifest.root, FOREVER);
       world.call((done) => store.put(new Map([[name, bytes]]), done));
@@ -102,7 +104,7 @@ it('refuses to commit a root that a lease kept while its children were collected
   const { root } = old.manifest;
   world.keep(store, old);
   store.lease(null, FOREVER);
-  world.call((done) => store.put(new Map([[root, old.parts.get(root) as Uint8Array]]), done));
+  world.call((done) => store.put(new Map([[root, old.chunks.get(root) as Uint8Array]]), done));
   expect(tryCommit(world, store, old)).toBe(true);
   drop(world, store, old);
   world.collect();
@@ -127,7 +129,7 @@ it('never collects a live chunk in random histories of commits, drops, leases an
       (tree) => drop(world, store, tree),
       (tree) => drop(world, store, tree),
       (tree) => {
-        const some = new Map([...tree.parts].filter(([name]) => !store.has(name) && random.below(8) > 0));
+        const some = new Map([...tree.chunks].filter(([name]) => !store.has(name) && random.below(8) > 0));
         world.call((done) => store.put(some, done));
       },
       (tree) => {
@@ -155,8 +157,8 @@ it('never collects a live chunk in random histories of commits, drops, leases an
     // A put alone schedules no collection round, but the end of a lease does.
     for (const lease of [...leased, store.lease(null, FOREVER)]) lease.release();
     world.collect(600_000);
-    const live = new Set(committed().flatMap(({ parts }) => [...parts.keys()]));
-    const stored = all.flatMap(({ parts }) => [...parts.keys()]).filter((name) => store.has(name));
+    const live = new Set(committed().flatMap(({ chunks }) => [...chunks.keys()]));
+    const stored = all.flatMap(({ chunks }) => [...chunks.keys()]).filter((name) => store.has(name));
     expect(new Set(stored), `seed ${seed}`).toEqual(live);
     for (const tree of committed()) expect(world.missing(store, tree)).toEqual([]);
   }

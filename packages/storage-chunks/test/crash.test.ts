@@ -17,9 +17,9 @@ function live(world: World, story: Completed, ended: () => void): void {
   openChunks({ ...world.node.ports, owner: OWNER, options: SMALL }, (error, store) => {
     if (error !== null || store === null) throw error;
     const steps: ((next: (error: Error | null) => void) => void)[] = [];
-    for (const { manifest, parts } of CHECKPOINTS) {
+    for (const { manifest, chunks } of CHECKPOINTS) {
       const { index } = manifest.anchor;
-      steps.push((next) => store.put(parts, next));
+      steps.push((next) => store.put(chunks, next));
       steps.push((next) =>
         store.commit(manifest, (failed) => {
           if (failed === null) story.committed.add(index);
@@ -152,8 +152,8 @@ describe('a sync that fails', () => {
       openChunks({ ...world.node.ports, owner: OWNER, options: SMALL }, (failed, store) => {
         error = failed;
         if (store === null) return;
-        const all = CHECKPOINTS.flatMap(({ manifest, parts }) => [
-          (done: (e: Error | null) => void) => store.put(parts, done),
+        const all = CHECKPOINTS.flatMap(({ manifest, chunks }) => [
+          (done: (e: Error | null) => void) => store.put(chunks, done),
           (done: (e: Error | null) => void) => store.commit(manifest, done),
         ]);
         const advance = (failedStep: Error | null): void => {

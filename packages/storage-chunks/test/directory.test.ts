@@ -1,7 +1,7 @@
 import {
+  type ChunkName,
   type Clock,
   type DiskFile,
-  type PartName,
   type SmaltiError,
   toGroupId,
   toPeerId,
@@ -159,7 +159,7 @@ describe('a directory', () => {
 });
 
 describe('corruption', () => {
-  it('of any sector of a pack loses only the parts in it', () => {
+  it('of any sector of a pack loses only the chunks in it', () => {
     const kept = checkpoint(1, 100);
     const lost = new Set<string>();
     const pristine = new World();
@@ -177,17 +177,17 @@ describe('corruption', () => {
       expect(store.manifests()).toEqual([kept.manifest]);
       const missing = world.missing(store, kept);
       // The damaged byte is in one chunk, or in the header of a batch of several chunks.
-      expect(missing.length).toBeLessThan(kept.parts.size / 2);
+      expect(missing.length).toBeLessThan(kept.chunks.size / 2);
       for (const name of missing) lost.add(name);
       for (const name of missing) expect(store.has(name)).toBe(false);
       world.keep(store, kept);
       expect(world.missing(store, kept)).toEqual([]);
     }
-    expect(lost.size).toBeGreaterThan(kept.parts.size / 3);
+    expect(lost.size).toBeGreaterThan(kept.chunks.size / 3);
   });
 
   it.each([0, 10, 512 + 10, 1_500, null])(
-    'that cuts a pack to %s bytes loses parts that can be put again',
+    'that cuts a pack to %s bytes loses chunks that can be put again',
     (length) => {
       const world = new World();
       const { sim, node } = world;
@@ -273,13 +273,13 @@ describe('corruption', () => {
     node.disk.latency = () => 0;
     const store = world.open(SMALL, { clock: slow });
     store.lease(null, Number.POSITIVE_INFINITY);
-    const { manifest, parts } = checkpoint(1);
-    const [name, bytes] = [...parts].at(-3) as [PartName, Uint8Array];
+    const { manifest, chunks } = checkpoint(1);
+    const [name, bytes] = [...chunks].at(-3) as [ChunkName, Uint8Array];
     const output: string[] = [];
     // Damage the chunk a little later each time, until the damage is detected after the commit has looked the chunk up.
     while (output.length < 20 && !output.at(-1)?.includes('is damaged')) {
       const steps = output.length;
-      world.call((done) => store.put(parts, done));
+      world.call((done) => store.put(chunks, done));
       const pack = Buffer.from(node.disk.contents('pack-0000000001'));
       node.disk.corrupt('pack-0000000001', pack.lastIndexOf(bytes) + 9);
       store.commit(manifest, (error) => output.push(error?.message ?? 'it is whole'));
@@ -299,7 +299,7 @@ describe('corruption', () => {
     const [kept, dropped] = [checkpoint(1), checkpoint(2, 2_000)];
     for (const each of [kept, dropped]) world.keep(store, each);
     const before = packs();
-    const [[name, leaf]] = [...kept.parts] as [[PartName, Uint8Array]];
+    const [[name, leaf]] = [...kept.chunks] as [[ChunkName, Uint8Array]];
     disk.corrupt('pack-0000000001', Buffer.from(disk.contents('pack-0000000001')).indexOf(leaf) + 50);
     world.call((done) => store.drop(dropped.manifest.anchor, done));
     world.collect();
@@ -315,20 +315,20 @@ describe('corruption', () => {
     expect([packs().includes('pack-0000000001'), world.missing(store, kept)]).toEqual([false, []]);
   });
 
-  it('inside a checkpoint prevents collection of its other parts', () => {
+  it('inside a checkpoint prevents collection of its other chunks', () => {
     const world = new World();
     const store = world.open();
     const [kept, dropped] = [checkpoint(1, 300), checkpoint(2, 300)];
     world.keep(store, kept);
     world.keep(store, dropped);
     world.call((done) => store.drop(dropped.manifest.anchor, done));
-    const root = kept.parts.get(kept.manifest.root) as Uint8Array;
+    const root = kept.chunks.get(kept.manifest.root) as Uint8Array;
     const pack = Buffer.from(world.node.disk.contents('pack-0000000001'));
     world.node.disk.corrupt('pack-0000000001', pack.indexOf(root) + 50);
     world.collect();
     expect(world.missing(store, kept)).toEqual([kept.manifest.root]);
     const lease = store.lease(null, Number.POSITIVE_INFINITY);
-    world.call((done) => store.put(kept.parts, done));
+    world.call((done) => store.put(kept.chunks, done));
     lease.release();
     world.collect();
     expect(world.missing(store, kept)).toEqual([]);
@@ -358,13 +358,13 @@ describe('garbage collection', () => {
       world.collect();
       expect(world.node.disk.operations).toBe(operations);
     }
-    const one = [...checkpoint(1, 600).parts.values()].reduce((sum, { length }) => sum + length, 0);
+    const one = [...checkpoint(1, 600).chunks.values()].reduce((sum, { length }) => sum + length, 0);
     // Packs are at least half full, and each has up to 256 KiB preallocated.
     expect(Math.max(...used)).toBeLessThan(3 * one + 4 * 256 * 1024);
     expect(store.manifests().length).toBe(1);
   });
 
-  it('copies no dead parts', () => {
+  it('copies no dead chunks', () => {
     const world = new World();
     const store = world.open();
     const old = checkpoint(1, 100);
@@ -372,8 +372,8 @@ describe('garbage collection', () => {
     for (const each of [old, next]) world.keep(store, each);
     world.call((done) => store.drop(old.manifest.anchor, done));
     world.collect();
-    const left = [...old.parts.keys()].filter((name) => store.has(name));
-    expect(left.filter((name) => !next.parts.has(name))).toEqual([]);
+    const left = [...old.chunks.keys()].filter((name) => store.has(name));
+    expect(left.filter((name) => !next.chunks.has(name))).toEqual([]);
     expect(world.missing(store, next)).toEqual([]);
   });
 
@@ -394,7 +394,7 @@ describe('garbage collection', () => {
     expect(world.missing(store, keep)).toEqual([]);
   });
 
-  it.each(['before', 'after'])('that began %s a commit keeps all committed parts', (when) => {
+  it.each(['before', 'after'])('that began %s a commit keeps all committed chunks', (when) => {
     const world = new World();
     // Collect so slowly that marking is still running when the commit completes and its lease is released.
     const store = world.open({ ...SMALL, collectBytesPerSecond: 4096 });
@@ -402,7 +402,7 @@ describe('garbage collection', () => {
     world.collect();
     const next = checkpoint(2);
     const lease = store.lease(null, Number.POSITIVE_INFINITY);
-    world.call((done) => store.put(next.parts, done));
+    world.call((done) => store.put(next.chunks, done));
     let committed = false;
     const commit = (): void =>
       store.commit(next.manifest, (error) => {
@@ -434,15 +434,15 @@ describe('garbage collection', () => {
       const first = world.open();
       const half = checkpoint(1);
       // Store the chunks root first, as a fetch does, and leave the last three missing.
-      const parts = [...half.parts].reverse().slice(0, half.parts.size - 3);
+      const chunks = [...half.chunks].reverse().slice(0, half.chunks.size - 3);
       first.lease(null, Number.POSITIVE_INFINITY);
-      world.call((done) => first.put(new Map(parts), done));
+      world.call((done) => first.put(new Map(chunks), done));
       world.call((done) => first.close(done));
       const store = world.open({ ...SMALL, graceMs: 60_000 });
       world.collect(50_000);
       if (taken) store.lease(half.manifest.root, Number.POSITIVE_INFINITY);
       world.collect(50_000);
-      expect(world.missing(store, half).length).toBe(taken ? 3 : half.parts.size);
+      expect(world.missing(store, half).length).toBe(taken ? 3 : half.chunks.size);
     }
   });
 });
@@ -462,21 +462,21 @@ it.each(['before', 'after'])('reports a collector fault that occurs %s a listene
   expect(reported).toEqual(['STORAGE_FAILED']);
 });
 
-it('knows no part by a similar name, and commits no part that is not a root', () => {
+it('knows no chunk by a similar name, and commits no chunk that is not a root', () => {
   const world = new World();
   const store = world.open();
-  const { manifest, parts } = checkpoint(1);
-  world.keep(store, { manifest, parts });
+  const { manifest, chunks } = checkpoint(1);
+  world.keep(store, { manifest, chunks });
   const { root } = manifest;
   for (const name of [root.slice(0, 12).padEnd(64, '0'), root.toUpperCase(), root.slice(1)])
-    expect(store.has(name as PartName)).toBe(false);
+    expect(store.has(name as ChunkName)).toBe(false);
   const next = checkpoint(2);
   const leaf = {
     ...next.manifest,
-    root: [...next.parts.keys()].find((name) => !parts.has(name)) as PartName,
+    root: [...next.chunks.keys()].find((name) => !chunks.has(name)) as ChunkName,
   };
   store.lease(null, Number.POSITIVE_INFINITY);
-  world.call((done) => store.put(next.parts, done));
+  world.call((done) => store.put(next.chunks, done));
   expect(refusal(() => world.call((done) => store.commit(leaf, done))).code).toBe('STORAGE_RANGE');
   world.call((done) => store.drop(leaf.anchor, done));
   expect(store.manifests()).toEqual([manifest]);
@@ -485,14 +485,14 @@ it('knows no part by a similar name, and commits no part that is not a root', ()
 it.each(['STORAGE_CLOSED', 'STORAGE_FAILED'])('refuses every call after %s', (code) => {
   const world = new World();
   const store = world.open();
-  const { manifest, parts } = checkpoint(1);
-  world.keep(store, { manifest, parts });
+  const { manifest, chunks } = checkpoint(1);
+  world.keep(store, { manifest, chunks });
   world.node.disk.fail({ kind: 'write' });
   if (code === 'STORAGE_FAILED') expect(refusal(() => world.keep(store, checkpoint(2))).code).toBe(code);
   else for (let i = 0; i < 2; i++) world.call((done) => store.close(done));
   for (const call of [
-    () => world.missing(store, { manifest, parts }),
-    () => world.call((done) => store.put(parts, done)),
+    () => world.missing(store, { manifest, chunks }),
+    () => world.call((done) => store.put(chunks, done)),
     () => world.call((done) => store.commit(manifest, done)),
     () => world.call((done) => store.drop(manifest.anchor, done)),
   ])
@@ -518,14 +518,14 @@ it('preallocates space, rather than allocating for each batch', () => {
 it('completes queued puts one batch at a time', () => {
   const world = new World();
   const store = world.open();
-  const parts = [...checkpoint(1, 100).parts];
+  const chunks = [...checkpoint(1, 100).chunks];
   const written: number[] = [];
   const { disk } = world.node;
   world.call((done) => {
-    for (const part of parts)
-      store.put(new Map([part]), () => {
+    for (const chunk of chunks)
+      store.put(new Map([chunk]), () => {
         written.push(disk.operations);
-        if (written.length === parts.length) done(null);
+        if (written.length === chunks.length) done(null);
       });
   });
   expect(new Set(written).size).toBeGreaterThan(1);

@@ -1,9 +1,9 @@
 /* Fails each disk call of one long history once. The caller behaves like a node: it goes on after a refusal, and restarts after a fault. */
 import { often, THOROUGH } from '@smalti/config/thorough';
 import {
+  type ChunkName,
   type DiskErrorCode,
-  nameOfPart,
-  type PartName,
+  nameOfChunk,
   SmaltiError,
   type SnapshotStore,
   type StoreCallback,
@@ -29,7 +29,7 @@ const [C1, C2, C3, C4, C5] = CHECKPOINTS as [Checkpoint, Checkpoint, Checkpoint,
 /** Chunks that no checkpoint references. Each fills a pack, so the next round of collection compacts that pack. */
 const GARBAGE = [1, 2, 3, 4].map((number) => {
   const bytes = new Uint8Array(64 * 1024).fill(number);
-  return new Map([[nameOfPart(bytes, nodeHasher), bytes]]);
+  return new Map([[nameOfChunk(bytes, nodeHasher), bytes]]);
 });
 
 /** The steps of the history, each with the phase that names its disk calls in the titles of the tests. */
@@ -39,7 +39,7 @@ const STEPS: readonly (readonly [phase: string, step: (caller: Caller) => void])
   ['committing', (caller) => caller.agree(C1)],
   ['writing', (caller) => caller.putGarbage(0)],
   // Compaction reads this chunk alone, and the others together with their neighbours.
-  ['writing', (caller) => caller.putGarbage(1, [...C3.parts].slice(-1))],
+  ['writing', (caller) => caller.putGarbage(1, [...C3.chunks].slice(-1))],
   ['committing', (caller) => caller.keep(C2)],
   ['committing', (caller) => caller.keep(C3)],
   ['committing', (caller) => caller.agree(C2)],
@@ -111,17 +111,17 @@ class Caller {
 
   keep(checkpoint: Checkpoint): void {
     const lease = this.#store.lease(null, Number.POSITIVE_INFINITY);
-    this.#retried(() => this.#put(checkpoint.parts) && this.#commit(checkpoint, false));
+    this.#retried(() => this.#put(checkpoint.chunks) && this.#commit(checkpoint, false));
     lease.release();
   }
 
   /** Puts a checkpoint under a lease of its root, in two parts with a round of collection in between. */
   download(checkpoint: Checkpoint): void {
     const lease = this.#store.lease(checkpoint.manifest.root, Number.POSITIVE_INFINITY);
-    const parts = [...checkpoint.parts].reverse();
-    this.#put(new Map(parts.slice(0, parts.length / 2)));
+    const chunks = [...checkpoint.chunks].reverse();
+    this.#put(new Map(chunks.slice(0, chunks.length / 2)));
     this.collect();
-    const missing = () => new Map(parts.filter(([name]) => !this.#store.has(name)));
+    const missing = () => new Map(chunks.filter(([name]) => !this.#store.has(name)));
     this.#retried(() => this.#put(missing()) && this.#commit(checkpoint, false));
     lease.release();
   }
@@ -141,13 +141,13 @@ class Caller {
     });
   }
 
-  putGarbage(number: number, others: readonly (readonly [PartName, Uint8Array])[] = []): void {
+  putGarbage(number: number, others: readonly (readonly [ChunkName, Uint8Array])[] = []): void {
     this.#retried(() => this.#put(new Map([...others, ...(GARBAGE[number] ?? [])])));
   }
 
   /** A chunk may be reported as missing, but never has the wrong content. */
-  read({ parts }: Checkpoint): void {
-    for (const [name, bytes] of parts) {
+  read({ chunks }: Checkpoint): void {
+    for (const [name, bytes] of chunks) {
       const found = this.world.call<Uint8Array | null>((done) => this.#store.get(name, done));
       if (found !== null) expect(Buffer.compare(found, bytes)).toBe(0);
     }
@@ -180,8 +180,8 @@ class Caller {
     });
   }
 
-  #put(parts: Checkpoint['parts']): boolean {
-    return this.#change((done) => this.#store.put(parts, done));
+  #put(chunks: Checkpoint['chunks']): boolean {
+    return this.#change((done) => this.#store.put(chunks, done));
   }
 
   #commit(checkpoint: Checkpoint, agreed: boolean): boolean {

@@ -35,9 +35,9 @@ class Retrier {
     throw new Error('there is never any room');
   }
 
-  keep({ manifest, parts }: Checkpoint): void {
+  keep({ manifest, chunks }: Checkpoint): void {
     const lease = this.store.lease(null, Number.POSITIVE_INFINITY);
-    this.change((store, done) => store.put(parts, done));
+    this.change((store, done) => store.put(chunks, done));
     this.change((store, done) => store.commit(manifest, done));
     lease.release();
   }
@@ -105,12 +105,12 @@ describe('a full disk', () => {
     expect([store.has(large.manifest.root), world.missing(store, small)]).toEqual([false, []]);
   });
 
-  it('at the last step of a commit keeps its parts until the outcome is known', () => {
+  it('at the last step of a commit keeps its chunks until the outcome is known', () => {
     const retrier = new Retrier();
     const { world } = retrier;
     const next = checkpoint(1, 200);
     const lease = retrier.store.lease(null, Number.POSITIVE_INFINITY);
-    retrier.change((store, done) => store.put(next.parts, done));
+    retrier.change((store, done) => store.put(next.chunks, done));
     world.node.disk.fail({ kind: 'syncDirectory', code: 'full' });
     expect(() => world.call((done) => retrier.store.commit(next.manifest, done))).toThrow('no space');
     expect(retrier.store.manifests()).toEqual([]);

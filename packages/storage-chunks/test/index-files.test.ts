@@ -1,8 +1,8 @@
 import { often } from '@smalti/config/thorough';
 import {
+  type ChunkName,
   type DiskFile,
-  nameOfPart,
-  type PartName,
+  nameOfChunk,
   SmaltiError,
   type SnapshotStore,
   textCodec,
@@ -14,7 +14,7 @@ import { decodeIndex, encodeEntry, encodeIndex } from '../src/format/index-file.
 import type { ChunksOptions } from '../src/index.ts';
 import { World } from './world.ts';
 
-type Chunk = readonly [PartName, Uint8Array];
+type Chunk = readonly [ChunkName, Uint8Array];
 
 /** A pack holds four chunks of `chunk`, in two batches. Nothing is collected. */
 const OPTIONS: ChunksOptions = { packBytes: 64 * 1024, batchBytes: 32 * 1024, graceMs: 86_400_000 };
@@ -23,7 +23,7 @@ const [PACK, INDEX] = ['pack-0000000001', 'index-0000000001'];
 function chunk(label: string | number, length = 16 * 1024): Chunk {
   const bytes = new Uint8Array(length).fill(7);
   bytes.set(textCodec.encode(`chunk ${label}.`));
-  return [nameOfPart(bytes, nodeHasher), bytes];
+  return [nameOfChunk(bytes, nodeHasher), bytes];
 }
 
 /** These fill two packs, and begin a third. */
@@ -123,7 +123,7 @@ describe('opening', () => {
     node.disk.fail({ kind: 'sync' });
     expect(() => node.put(CHUNKS.slice(2, 4))).toThrow('planned fault');
     node.start();
-    const listed = decodeIndex(node.disk.contents(INDEX), 1, nodeHasher)?.flatMap(({ parts }) => parts);
+    const listed = decodeIndex(node.disk.contents(INDEX), 1, nodeHasher)?.flatMap(({ chunks }) => chunks);
     expect(listed?.map(({ name }) => name)).toEqual([FIRST[0], SECOND[0]]);
     node.node.crash({ keep: 'nothing' });
     node.start();
@@ -252,8 +252,8 @@ describe('an index', () => {
       `7069783107000000000200000900000000000000500100000403020101000000${'ab'.repeat(32)}440000002c0100001be6e021`,
       'hex',
     );
-    const parts = [{ name: 'ab'.repeat(32) as PartName, at: 68, length: 300 }];
-    const batch = { at: 512, head: { sequence: 9, bodyBytes: 336, bodyCrc: 0x01_02_03_04 }, parts };
+    const chunks = [{ name: 'ab'.repeat(32) as ChunkName, at: 68, length: 300 }];
+    const batch = { at: 512, head: { sequence: 9, bodyBytes: 336, bodyCrc: 0x01_02_03_04 }, chunks };
     expect(Buffer.from(encodeIndex(7, [encodeEntry(batch)], nodeHasher))).toEqual(sample);
     expect(decodeIndex(sample, 7, nodeHasher)).toEqual([batch]);
     expect(decodeIndex(sample, 8, nodeHasher)).toBeNull();

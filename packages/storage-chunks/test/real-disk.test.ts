@@ -34,8 +34,8 @@ it('keeps checkpoints on a real disk', async () => {
   await expect(open()).rejects.toMatchObject({ code: 'STORAGE_LOCKED' });
   const all = [checkpoint(1, 1500), checkpoint(2, 1500)];
   const lease = store.lease(null, Number.POSITIVE_INFINITY);
-  for (const { manifest, parts } of all) {
-    const puts = [...parts].map((part) => reported((done) => store.put(new Map([part]), done)));
+  for (const { manifest, chunks } of all) {
+    const puts = [...chunks].map((chunk) => reported((done) => store.put(new Map([chunk]), done)));
     await Promise.all(puts);
     await reported((done) => store.commit(manifest, done));
   }
@@ -43,8 +43,8 @@ it('keeps checkpoints on a real disk', async () => {
   await reported((done) => store.close(done));
   store = await open();
   expect(store.manifests()).toEqual(all.map(({ manifest }) => manifest));
-  for (const { parts } of all) {
-    for (const [name, bytes] of parts) {
+  for (const { chunks } of all) {
+    for (const [name, bytes] of chunks) {
       const got = await reported<Uint8Array | null>((done) => store.get(name, done));
       expect(got !== null && Buffer.from(got).equals(bytes)).toBe(true);
     }

@@ -57,20 +57,20 @@ describe('the event loop is blocked for only milliseconds, however slow the mach
   const first = checkpoint(1, 2_000);
   const second = checkpoint(2, 2_000);
 
-  it('while parts are put', () => {
+  it('while chunks are put', () => {
     const { store, during } = slowWorld();
     // Copy the chunks, as if received from a peer: locally created chunks count as verified already.
-    const parts = new Map([...first.parts].map(([name, bytes]) => [name, bytes.slice()]));
-    const { most, all } = during((done) => store.put(parts, done));
+    const chunks = new Map([...first.chunks].map(([name, bytes]) => [name, bytes.slice()]));
+    const { most, all } = during((done) => store.put(chunks, done));
     expect(all).toBeGreaterThan(300);
     expect(most).toBeLessThanOrEqual(TURN_MS);
     // The chunks are not hashed again on a second put.
-    expect(during((done) => store.put(parts, done)).all).toBe(0);
+    expect(during((done) => store.put(chunks, done)).all).toBe(0);
   });
 
   it('while a checkpoint is checked for completeness', () => {
     const { store, during } = slowWorld();
-    during((done) => store.put(first.parts, done));
+    during((done) => store.put(first.chunks, done));
     const { most, all } = during((done) => store.commit(first.manifest, done));
     expect(all).toBeGreaterThan(50);
     expect(most).toBeLessThanOrEqual(TURN_MS);
@@ -78,15 +78,15 @@ describe('the event loop is blocked for only milliseconds, however slow the mach
 
   it('while garbage is collected', () => {
     const { world, store, during, turns } = slowWorld();
-    for (const { parts, manifest } of [first, second]) {
-      during((done) => store.put(parts, done));
+    for (const { chunks, manifest } of [first, second]) {
+      during((done) => store.put(chunks, done));
       during((done) => store.commit(manifest, done));
     }
     during((done) => store.drop(first.manifest.anchor, done));
     const { most, all } = turns(() => false);
     expect(all).toBeGreaterThan(50);
     expect(most).toBeLessThanOrEqual(TURN_MS);
-    const gone = [...first.parts.keys()].filter((name) => !store.has(name));
+    const gone = [...first.chunks.keys()].filter((name) => !store.has(name));
     expect(gone.length).toBeGreaterThan(50);
     expect(world.missing(store, second)).toEqual([]);
   });

@@ -1,10 +1,10 @@
 import {
   CheckpointCutter,
+  type ChunkName,
   cursor,
   itemSource,
   type Manifest,
   type Meter,
-  type PartName,
   type SnapshotItem,
   type SnapshotStore,
   type StoreCallback,
@@ -33,7 +33,7 @@ export const SMALL: ChunksOptions = {
 
 export interface Checkpoint {
   readonly manifest: Manifest;
-  readonly parts: ReadonlyMap<PartName, Uint8Array>;
+  readonly chunks: ReadonlyMap<ChunkName, Uint8Array>;
 }
 
 /** Builds the checkpoint at `index` with `count` items, one in ten of which is unique to that index. */
@@ -60,10 +60,10 @@ export function checkpointOf(index: number, items: readonly SnapshotItem[]): Che
     sections: new Map([['machine', itemSource(items)]]),
     hasher: nodeHasher,
   });
-  const parts = new Map<PartName, Uint8Array>();
-  while (cutter.result === null) for (const { name, bytes } of cutter.step(4096)) parts.set(name, bytes);
+  const chunks = new Map<ChunkName, Uint8Array>();
+  while (cutter.result === null) for (const { name, bytes } of cutter.step(4096)) chunks.set(name, bytes);
   const { name, bytes } = cutter.result;
-  return { manifest: { anchor, root: name, format: 1, bytes, agreed: false }, parts };
+  return { manifest: { anchor, root: name, format: 1, bytes, agreed: false }, chunks };
 }
 
 /** A simulated node with a store, on virtual time. */
@@ -84,16 +84,16 @@ export class World {
     return this.sim.call<T>(submit);
   }
 
-  keep(store: SnapshotStore, { manifest, parts }: Checkpoint): void {
+  keep(store: SnapshotStore, { manifest, chunks }: Checkpoint): void {
     const lease = store.lease(null, Number.POSITIVE_INFINITY);
-    this.call((done) => store.put(parts, done));
+    this.call((done) => store.put(chunks, done));
     this.call((done) => store.commit(manifest, done));
     lease.release();
   }
 
   /** Returns the names of the checkpoint's chunks that cannot be read. */
-  missing(store: SnapshotStore, { parts }: Checkpoint): PartName[] {
-    return [...parts.keys()].filter(
+  missing(store: SnapshotStore, { chunks }: Checkpoint): ChunkName[] {
+    return [...chunks.keys()].filter(
       (name) => this.call<Uint8Array | null>((done) => store.get(name, done)) === null,
     );
   }

@@ -1,11 +1,11 @@
 import {
+  type ChunkName,
   type Clock,
   type Cursor,
-  DamagedPart,
+  DamagedChunk,
   type Hasher,
   type Manifest,
-  nameOfPart,
-  type PartName,
+  nameOfChunk,
   type PluginDescriptor,
   reach,
   type Scheduler,
@@ -20,7 +20,8 @@ import { WriteQueue } from './write-queue.ts';
 
 /** The contents of a memory snapshot store. This object takes the place of a checkpoint directory. */
 export interface MemorySnapshots {
-  readonly parts: Map<PartName, Uint8Array>;
+  /** The stored chunks. */
+  readonly parts: Map<ChunkName, Uint8Array>;
   manifests: readonly Manifest[];
 }
 
@@ -50,10 +51,10 @@ const COLLECT_AFTER_MS = 1000;
 const DAY_MS = 86_400_000;
 
 interface Lease {
-  readonly root: PartName | null;
+  readonly root: ChunkName | null;
   until: number;
   /** For a lease without a root, the chunks that were put while it was held. */
-  readonly put: Set<PartName>;
+  readonly put: Set<ChunkName>;
 }
 
 /** A {@link SnapshotStore} in memory, for tests and for groups that need not outlive their processes. */
@@ -87,29 +88,29 @@ export class MemorySnapshotStore implements SnapshotStore {
     return this.data.manifests;
   }
 
-  has(name: PartName): boolean {
+  has(name: ChunkName): boolean {
     return this.data.parts.has(name);
   }
 
-  get(name: PartName, done: StoreCallback<Uint8Array | null>): void {
+  get(name: ChunkName, done: StoreCallback<Uint8Array | null>): void {
     const error = this.#fault;
     const bytes = this.#read(name);
     this.#answer(() => done(error, error === null ? bytes : null));
   }
 
-  getNow(name: PartName): Uint8Array | null {
+  getNow(name: ChunkName): Uint8Array | null {
     return this.#fault === null ? this.#read(name) : null;
   }
 
-  put(parts: ReadonlyMap<PartName, Uint8Array>, done: StoreCallback): void {
-    for (const [name, bytes] of parts) {
-      const actual = nameOfPart(bytes, this.#options.hasher);
+  put(chunks: ReadonlyMap<ChunkName, Uint8Array>, done: StoreCallback): void {
+    for (const [name, bytes] of chunks) {
+      const actual = nameOfChunk(bytes, this.#options.hasher);
       if (actual === name) continue;
       const message = `a chunk was put as ${name}, but its content hashes to ${actual}: nothing was stored`;
       this.#answer(() => done(new SmaltiError('STORAGE_CORRUPT', message)));
       return;
     }
-    const copies = [...parts].map(([name, bytes]) => [name, Uint8Array.from(bytes)] as const);
+    const copies = [...chunks].map(([name, bytes]) => [name, Uint8Array.from(bytes)] as const);
     this.#submit(() => this.#keep(copies), done);
   }
 
@@ -139,7 +140,7 @@ export class MemorySnapshotStore implements SnapshotStore {
     this.#submit(drop, done);
   }
 
-  lease(root: PartName | null, untilMs: number): SnapshotLease {
+  lease(root: ChunkName | null, untilMs: number): SnapshotLease {
     const lease: Lease = { root, until: untilMs, put: new Set() };
     this.#leases.add(lease);
     this.#collectLater(COLLECT_AFTER_MS);
@@ -191,10 +192,10 @@ export class MemorySnapshotStore implements SnapshotStore {
   }
 
   /** Returns a verified copy of a chunk, or null. A damaged chunk is removed. */
-  #read(name: PartName): Uint8Array | null {
+  #read(name: ChunkName): Uint8Array | null {
     const bytes = this.data.parts.get(name);
     if (bytes === undefined) return null;
-    if (nameOfPart(bytes, this.#options.hasher) === name) return Uint8Array.from(bytes);
+    if (nameOfChunk(bytes, this.#options.hasher) === name) return Uint8Array.from(bytes);
     this.data.parts.delete(name);
     return null;
   }
@@ -218,9 +219,9 @@ export class MemorySnapshotStore implements SnapshotStore {
     });
   }
 
-  #keep(parts: readonly (readonly [PartName, Uint8Array])[]): SmaltiError | null {
+  #keep(chunks: readonly (readonly [ChunkName, Uint8Array])[]): SmaltiError | null {
     const { parts: kept } = this.data;
-    const fresh = parts.filter(([name]) => !kept.has(name));
+    const fresh = chunks.filter(([name]) => !kept.has(name));
     const wanted = [...kept.values(), ...fresh.map(([, bytes]) => bytes)].reduce(
       (sum, { length }) => sum + length,
       0,
@@ -230,28 +231,28 @@ export class MemorySnapshotStore implements SnapshotStore {
       return new SmaltiError('STORAGE_FULL', message, { retryable: true });
     }
     for (const [name, bytes] of fresh) kept.set(name, bytes);
-    for (const lease of this.#leases) for (const [name] of parts) lease.put.add(name);
+    for (const lease of this.#leases) for (const [name] of chunks) lease.put.add(name);
     return null;
   }
 
   /** Returns all chunks reachable from `root`. If `whole` is set and a chunk is missing, returns that chunk's name instead. */
-  #reached(root: PartName, whole: boolean): ReadonlySet<PartName> | PartName {
-    const { parts } = this.data;
-    const reached = new Set<PartName>();
+  #reached(root: ChunkName, whole: boolean): ReadonlySet<ChunkName> | ChunkName {
+    const { parts: chunks } = this.data;
+    const reached = new Set<ChunkName>();
     try {
       const search = reach(root, this.#options.hasher, (name) => reached.has(name));
       for (let step = search.next(); step.done !== true; ) {
         if ('get' in step.value) {
-          step = search.next(step.value.get.map((name) => parts.get(name) ?? null));
+          step = search.next(step.value.get.map((name) => chunks.get(name) ?? null));
           continue;
         }
-        const missing = step.value.names.find((name) => !parts.has(name));
+        const missing = step.value.names.find((name) => !chunks.has(name));
         if (whole && missing !== undefined) return missing;
         for (const name of step.value.names) reached.add(name);
         step = search.next();
       }
     } catch (error) {
-      if (!(error instanceof DamagedPart)) throw error;
+      if (!(error instanceof DamagedChunk)) throw error;
       if (whole) return error.part;
     }
     return reached;
@@ -272,7 +273,7 @@ export class MemorySnapshotStore implements SnapshotStore {
       ...leases.flatMap(({ root }) => root ?? []),
     ];
     const needed = new Set(leases.filter(({ root }) => root === null).flatMap(({ put }) => [...put]));
-    for (const root of roots) for (const name of this.#reached(root, false)) needed.add(name as PartName);
+    for (const root of roots) for (const name of this.#reached(root, false)) needed.add(name as ChunkName);
     for (const name of this.data.parts.keys()) if (!needed.has(name)) this.data.parts.delete(name);
     const ends = leases.map(({ until }) => until - now);
     if (ends.length > 0) this.#collectLater(Math.min(DAY_MS, ...ends));

@@ -55,7 +55,11 @@ export function trimCredentials(given: Partial<Record<keyof S3Credentials, unkno
 }
 
 /** Describes a part of the credentials that is probably damaged, without showing it; null if there is none. */
-export function flawIn({ accessKeyId, secretAccessKey, sessionToken }: S3Credentials): string | null {
+export function findCredentialFlaw({
+  accessKeyId,
+  secretAccessKey,
+  sessionToken,
+}: S3Credentials): string | null {
   const parts = {
     'access key id': accessKeyId,
     'secret key': secretAccessKey,

@@ -2,7 +2,7 @@ import { createHash, getFips } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import { SmaltiError, toHex } from '@smalti/core';
 import { AwsV4Signer } from 'aws4fetch';
-import { flawIn, type S3Credentials, trimCredentials } from './credentials.ts';
+import { findCredentialFlaw, type S3Credentials, trimCredentials } from './credentials.ts';
 import type { S3Settings } from './options.ts';
 import {
   codeOf,
@@ -106,7 +106,11 @@ export class S3Client {
       }).sign();
     } catch {
       // Replace the original error, because an error about an invalid header would show the header's value.
-      throw this.failure(what, flawIn(credentials) ?? 'the credentials contain invalid characters', false);
+      throw this.failure(
+        what,
+        findCredentialFlaw(credentials) ?? 'the credentials contain invalid characters',
+        false,
+      );
     }
   }
 }

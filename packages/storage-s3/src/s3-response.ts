@@ -1,5 +1,5 @@
 /** Interprets the responses of an S3 server, and explains its errors to an operator. */
-import { flawIn, type S3Credentials } from './credentials.ts';
+import { findCredentialFlaw, type S3Credentials } from './credentials.ts';
 import type { S3Settings } from './options.ts';
 import { textOf } from './xml.ts';
 
@@ -127,7 +127,8 @@ function adviceFor(response: S3Response, code: string, settings: S3Settings): st
     return `correct this machine's clock; the server's time is ${headers.get('date') ?? 'unknown'}`;
   if (isExpiredToken(code))
     return 'the temporary credentials have expired: renew them, or use auth=role, which renews them';
-  const flaw = /^(Signature|InvalidAccessKey|InvalidToken|Authorization)/.test(code) && flawIn(credentials);
+  const flaw =
+    /^(Signature|InvalidAccessKey|InvalidToken|Authorization)/.test(code) && findCredentialFlaw(credentials);
   const known = flaw || ADVICE_BY_CODE.get(code);
   if (known) return known;
   if (LOCKED_CODE.test(code)) return 'a retention rule of the bucket protects the object';

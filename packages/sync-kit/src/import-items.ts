@@ -2,10 +2,10 @@ import {
   type Anchor,
   type AnyStateMachine,
   type CheckpointRoot,
+  type ChunkName,
   compareBytes,
-  DamagedPart,
+  DamagedChunk,
   openRoot,
-  type PartName,
   type Section,
   SmaltiError,
   type SnapshotItem,
@@ -88,7 +88,7 @@ class CheckpointImport {
   readonly #root: CheckpointRoot;
   /** The runtime drops the callbacks of a session that has ended, so a pending put must be rejected here. */
   readonly #promises = new Promises();
-  #batch = new Map<PartName, Uint8Array>();
+  #batch = new Map<ChunkName, Uint8Array>();
   #batchBytes = 0;
   #writing: Promise<void> = Promise.resolve();
   /** The bytes of the chunks that are still to be built, and of those that were built since the last report. */
@@ -172,7 +172,7 @@ class CheckpointImport {
   }
 
   /** Adds a chunk to the batch even if the store has it, because the lease protects only chunks that are put. */
-  #add(name: PartName, bytes: Uint8Array): void {
+  #add(name: ChunkName, bytes: Uint8Array): void {
     this.#batch.set(name, bytes);
     this.#batchBytes += bytes.length;
     this.#remainingBytes -= bytes.length;
@@ -212,7 +212,7 @@ function rootOf(anchor: Anchor, rootChunk: Uint8Array, { hasher }: ImportContext
   try {
     root = openRoot(anchor.root, rootChunk, hasher);
   } catch (error) {
-    throw error instanceof DamagedPart ? refused(`${mismatch}: ${error.message}`) : error;
+    throw error instanceof DamagedChunk ? refused(`${mismatch}: ${error.message}`) : error;
   }
   if (root.anchor.index !== anchor.at.index || root.anchor.term !== anchor.at.term) {
     throw refused(`${mismatch}: it was taken at ${showCursor(root.anchor)}`);

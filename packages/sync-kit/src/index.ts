@@ -1,8 +1,7 @@
-export { alteredContext } from './altered-context.ts';
 export type { AsyncSessionContext, Received } from './async-context.ts';
 export { type AsyncSessionOptions, asyncSession } from './async-session.ts';
 export { type Choice, choosePeer } from './choose-peer.ts';
-export { Courtesy } from './entries/courtesy.ts';
+export { CatchUpThrottle } from './entries/catch-up-throttle.ts';
 export {
   type EntryAsk,
   type EntryFetch,
@@ -17,17 +16,41 @@ export { EntryServer } from './entries/entry-server.ts';
 export { EntrySession } from './entries/entry-session.ts';
 export type { EntrySettings } from './entries/entry-settings.ts';
 export { type ImportedSection, importItems } from './import-items.ts';
+export { checkIntegerOptions, type OptionBounds } from './integer-options.ts';
 export {
   KnownPeers,
-  /** @deprecated The former name of {@link KnownPeers}. */
-  KnownPeers as PeerBook,
   type PeerPolicy,
-  type Standing,
+  type PeerStatus,
 } from './known-peers.ts';
 export { Latencies } from './latencies.ts';
+export { overrideContext } from './override-context.ts';
 export { Pace, ResponsePacing } from './pace.ts';
 export { RateMeter } from './rate-meter.ts';
-export { type Request, type RequestPatience, RequestTable } from './request-table.ts';
+export { type Request, RequestTable, type RequestTimeouts } from './request-table.ts';
 export { type Run, RunAssembler } from './run-assembler.ts';
 export { holds, holesOf, intersect, lengthOf, type Span } from './span.ts';
-export { type OptionBounds, wholeOptions } from './whole-options.ts';
+
+// Former names, which earlier releases exported.
+
+export {
+  /** @deprecated Use `CatchUpThrottle`. */
+  CatchUpThrottle as Courtesy,
+} from './entries/catch-up-throttle.ts';
+export {
+  /** @deprecated Use `checkIntegerOptions`. */
+  checkIntegerOptions as wholeOptions,
+} from './integer-options.ts';
+export {
+  /** @deprecated Use `KnownPeers`. */
+  KnownPeers as PeerBook,
+  /** @deprecated Use `PeerStatus`. */
+  type PeerStatus as Standing,
+} from './known-peers.ts';
+export {
+  /** @deprecated Use `overrideContext`. */
+  overrideContext as alteredContext,
+} from './override-context.ts';
+export type {
+  /** @deprecated Use `RequestTimeouts`. */
+  RequestTimeouts as RequestPatience,
+} from './request-table.ts';

@@ -18,7 +18,7 @@ export interface PeerPolicy {
 }
 
 /** A peer's status: `good`, `resting` during the backoff after a failure, or `barred` after too many invalid responses. */
-export type Standing = 'good' | 'resting' | 'barred';
+export type PeerStatus = 'good' | 'resting' | 'barred';
 
 interface PeerRecord {
   incarnation: string;
@@ -123,7 +123,7 @@ export class KnownPeers {
     return record.wrong >= this.#policy.wrongLimit;
   }
 
-  standing(id: PeerId, now: number): Standing {
+  standing(id: PeerId, now: number): PeerStatus {
     const record = this.#records.get(id);
     if (record === undefined || record.wrong >= this.#policy.wrongLimit) return 'barred';
     return now < record.restsUntil ? 'resting' : 'good';
@@ -160,7 +160,7 @@ export class KnownPeers {
     const having = [...this.#records].filter(
       ([, { bonded, available }]) => bonded && available !== null && holds(available, position),
     );
-    const standing = (wanted: Standing) => having.filter(([id]) => this.standing(id, now) === wanted);
+    const standing = (wanted: PeerStatus) => having.filter(([id]) => this.standing(id, now) === wanted);
     const good = standing('good');
     if (good.length > 0) return good.map(([id]) => id);
     const back = standing('resting').filter(

@@ -14,7 +14,7 @@ export interface Request {
   readonly hedgeOf: number | null;
 }
 
-export interface RequestPatience {
+export interface RequestTimeouts {
   /** How long a peer may be silent, in milliseconds, before its requests are given to others. */
   readonly silenceMs: number;
   /** The maximum wait for any request, in milliseconds. */
@@ -34,7 +34,7 @@ const MAX_LATE = 64;
  * makes progress.
  */
 export class RequestTable {
-  readonly #timeouts: RequestPatience;
+  readonly #timeouts: RequestTimeouts;
   readonly #latencies = new Latencies();
   readonly #live = new Map<number, Request>();
   readonly #late = new Map<number, Request>();
@@ -42,7 +42,7 @@ export class RequestTable {
   readonly #lastResponseAt = new Map<PeerId, number>();
   #lastId = 0;
 
-  constructor(timeouts: RequestPatience) {
+  constructor(timeouts: RequestTimeouts) {
     this.#timeouts = timeouts;
   }
 

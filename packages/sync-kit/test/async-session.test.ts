@@ -31,7 +31,7 @@ class Host {
       last: cursor(1, 9),
       read: (...args: [number, number, number, StoreCallback<readonly Entry[]>]) => args[3](null, []),
     };
-    const parts = {
+    const members = {
       clock: { now: () => this.now },
       log,
       position: cursor(1, 9),
@@ -45,7 +45,7 @@ class Host {
         );
       },
     };
-    this.cx = Object.freeze(parts) as unknown as SyncSessionContext<AnyStateMachine, string>;
+    this.cx = Object.freeze(members) as unknown as SyncSessionContext<AnyStateMachine, string>;
   }
 
   async poll(): Promise<SessionPoll> {

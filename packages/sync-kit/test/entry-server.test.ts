@@ -72,7 +72,7 @@ class Serving {
         else this.slow.push(end);
       },
     };
-    const parts = {
+    const members = {
       log,
       committed: cursor(1, 1),
       bonds: this.bonds,
@@ -90,7 +90,7 @@ class Serving {
         return true;
       },
     };
-    return parts as unknown as SyncProviderContext<AnyStateMachine, EntryMessage>;
+    return members as unknown as SyncProviderContext<AnyStateMachine, EntryMessage>;
   }
 }
 

@@ -5,11 +5,11 @@ import {
   type Anchor,
   type AnyStateMachine,
   CheckpointCutter,
+  type ChunkName,
   cursor,
   DEFAULT_CHECKPOINT_FORMAT,
   type Hasher,
   itemSource,
-  type PartName,
   SmaltiError,
   type SnapshotItem,
   type StoreCallback,
@@ -55,7 +55,7 @@ function checkpointOf(machine: readonly SnapshotItem[]) {
     sections: new Map([...sections].map(([name, items]) => [name, itemSource(items)])),
     hasher,
   });
-  const chunks = new Map<PartName, Uint8Array>();
+  const chunks = new Map<ChunkName, Uint8Array>();
   while (cutter.result === null)
     for (const { name, bytes } of cutter.step(1024 * KIB)) chunks.set(name, bytes);
   const { name: root, bytes } = cutter.result;
@@ -76,11 +76,11 @@ type Cx = AsyncSessionContext<AnyStateMachine, never>;
 /** Hosts an async session, and records what it stores. The test moves the clock, and can hold back the callbacks. */
 class Host {
   now = 0;
-  readonly stored = new Set<PartName>();
+  readonly stored = new Set<ChunkName>();
   readonly putBytes: number[] = [];
   readonly installs: Anchor[] = [];
   readonly reports: SyncProgress[] = [];
-  readonly leases: { root: PartName | null; until: number; released: boolean }[] = [];
+  readonly leases: { root: ChunkName | null; until: number; released: boolean }[] = [];
   onPut = (done: StoreCallback): void => void setImmediate(done, null);
   onInstall = this.onPut;
   keepsCheckpoints = true;
@@ -94,7 +94,7 @@ class Host {
 
   run(work: (cx: Cx) => Promise<void>): Promise<void> {
     const snapshots = {
-      lease: (root: PartName | null, until: number) => {
+      lease: (root: ChunkName | null, until: number) => {
         const lease = { root, until, released: false };
         this.leases.push(lease);
         return {
@@ -102,9 +102,9 @@ class Host {
           release: () => Object.assign(lease, { released: true }),
         };
       },
-      put: (parts: ReadonlyMap<PartName, Uint8Array>, done: StoreCallback) => {
-        for (const name of parts.keys()) this.stored.add(name);
-        this.putBytes.push([...parts.values()].reduce((sum, { length }) => sum + length, 0));
+      put: (chunks: ReadonlyMap<ChunkName, Uint8Array>, done: StoreCallback) => {
+        for (const name of chunks.keys()) this.stored.add(name);
+        this.putBytes.push([...chunks.values()].reduce((sum, { length }) => sum + length, 0));
         this.onPut(done);
       },
     };

@@ -4,7 +4,7 @@ import type {
   BondLimits,
   Lane,
   PluginDescriptor,
-  SwitchboardParts,
+  SwitchboardDeps,
   Transport,
   TransportGroup,
 } from '@smalti/core';
@@ -34,7 +34,7 @@ export class MemoryNode implements Transport {
   constructor(
     hub: MemoryHub,
     address: string,
-    ports: Omit<SwitchboardParts, 'limits' | 'connect'>,
+    ports: Omit<SwitchboardDeps, 'limits' | 'connect'>,
     limits: BondLimits,
   ) {
     this.#hub = hub;
@@ -44,7 +44,7 @@ export class MemoryNode implements Transport {
     this.reachedWithinMs =
       limits.redialMaxMs + (hub.mayLose ? limits.handshakeMs + MEDIUM_HANDSHAKE_MS : DIRECT_HANDSHAKE_MS);
     this.bounds = { control: limits.controlQueueBytes, bulk: limits.bulkQueueBytes };
-    const connect: SwitchboardParts['connect'] = (to, events) => hub.connect(this, to, events);
+    const connect: SwitchboardDeps['connect'] = (to, events) => hub.connect(this, to, events);
     this.board = new Switchboard({ ...ports, limits, connect });
   }
 

@@ -25,7 +25,7 @@ import {
   type WsTransport,
   type WsTransportOptions,
 } from './options.ts';
-import { OwnPlace } from './own-place.ts';
+import { OwnAddress } from './own-address.ts';
 import { type LinkOwner, WsLink } from './ws-link.ts';
 
 /** The time of the operating system's last SYN retry before a dial times out, in milliseconds from the start of the dial. */
@@ -58,7 +58,7 @@ class WebSocketTransport implements WsTransport, LinkOwner {
   readonly #admission: Admission;
   readonly #listener: Listener;
   readonly #links = new Map<WsLink, { stop(): void; trusted(): void }>();
-  readonly #place = new OwnPlace();
+  readonly #place = new OwnAddress();
   #isCutOff = false;
   #idle: (() => void) | null = null;
   #closed: Promise<void> | null = null;

@@ -17,12 +17,12 @@ const factory: TransportFactory = {
         let port = 0;
         const proxy = await breakable(() => port);
         const advertise = proxy.address;
-        const parts = { ...ports, limits };
+        const common = { ...ports, limits };
         // The port is free again at once, and no other test takes it meanwhile, because the tests of a file run in sequence.
-        const probe = await wsTransport({ ...parts, listen: '127.0.0.1:0' });
+        const probe = await wsTransport({ ...common, listen: '127.0.0.1:0' });
         port = Number(probe.address.split(':')[1]);
         await probe.close();
-        const transport = await wsTransport({ ...parts, listen: `127.0.0.1:${port}`, advertise });
+        const transport = await wsTransport({ ...common, listen: `127.0.0.1:${port}`, advertise });
         nodes.set(name, { transport, proxy });
         return transport;
       },

@@ -1,4 +1,4 @@
-import { ByteWriter, behind, DecodeError, hasRoom, reusedWriter } from '@smalti/core';
+import { ByteWriter, DecodeError, hasHeadroom, prependHeader, reusedWriter } from '@smalti/core';
 import protobuf from 'protobufjs/minimal.js';
 import { checkMessage, type Decoded, type Field } from './checks.ts';
 import { smalti } from './generated/messages.js';
@@ -21,8 +21,8 @@ const MAX_SYNC_HEAD = 100;
 
 /** Encodes a group message. `cluster` is the CRC-32 of the sender's cluster id, or 0 if the sender belongs to no cluster. */
 export function encodeMessage(cluster: number, body: GroupMessage): Uint8Array {
-  if (body.type === 'sync' && hasRoom(MAX_SYNC_HEAD, body.bytes))
-    return behind(syncHead(cluster, body), body.bytes);
+  if (body.type === 'sync' && hasHeadroom(MAX_SYNC_HEAD, body.bytes))
+    return prependHeader(syncHead(cluster, body), body.bytes);
   return encoded((writer) => writeGroupMessage(body, cluster, writer));
 }
 

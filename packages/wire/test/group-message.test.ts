@@ -1,4 +1,4 @@
-import { DecodeError, roomyBytes } from '@smalti/core';
+import { allocateWithHeadroom, DecodeError } from '@smalti/core';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { smalti } from '../src/generated/messages.js';
@@ -254,7 +254,7 @@ describe('group messages', () => {
     ] as const) {
       const sync = { type: 'sync', strategy: 'a'.repeat(64), version: 65_535 } as const;
       const bytes = new Uint8Array(length).fill(7);
-      const roomy = roomyBytes(length).fill(7);
+      const roomy = allocateWithHeadroom(length).fill(7);
       const whole = encode(cluster, { ...sync, bytes: roomy });
       expect(whole.buffer).toBe(roomy.buffer);
       expect(whole).toEqual(Uint8Array.from(encode(cluster, { ...sync, bytes })));
@@ -274,7 +274,12 @@ describe('group messages', () => {
       expect(plain(decodeMessage(Buffer.from(hex, 'hex')).body)).toEqual(plain(body));
     }
     // Without copying, the payload follows the new fields.
-    const uncopied = { ...sync, strategy: 'a'.repeat(64), receipt: 0xffff_ffff, bytes: roomyBytes(20_000) };
+    const uncopied = {
+      ...sync,
+      strategy: 'a'.repeat(64),
+      receipt: 0xffff_ffff,
+      bytes: allocateWithHeadroom(20_000),
+    };
     expect(plain(decodeMessage(encode(1, uncopied)).body)).toEqual(plain(uncopied));
   });
 

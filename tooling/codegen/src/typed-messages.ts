@@ -3,7 +3,7 @@
  * a property of the same name, unless a trailing comment on its line specifies otherwise:
  *
  *     uint64 term = 1;             // Term               has this type from core; in a list, each element does
- *     bytes root = 2;              // PartName           as hex
+ *     bytes root = 2;              // ChunkName           as hex
  *     uint64 prev_index = 3;       // prev.index: Index  a property of an object built from several fields
  *     uint64 through = 4;          // Index | null       zero or an empty string becomes null
  *     uint64 time = 5;             // time?              zero becomes a missing property

@@ -8,7 +8,7 @@ const fixture = join(import.meta.dirname, 'fixture');
 
 it('message types follow the comments after their fields', () => {
   expect(generateTypedMessages([join(fixture, 'typed.proto')])).toMatchInlineSnapshot(`
-    "import { fromHex, toHex, type Index, type MemberKey, type PartName, type Term } from '@smalti/core';
+    "import { fromHex, toHex, type ChunkName, type Index, type MemberKey, type Term } from '@smalti/core';
     import type { Writer } from 'protobufjs';
     import { fixture } from './messages.js';
 
@@ -30,11 +30,11 @@ it('message types follow the comments after their fields', () => {
             type: 'word',
             term: raw.term as Term,
             keys: raw.keys as unknown as readonly MemberKey[],
-            root: toHex(raw.root) as PartName,
+            root: toHex(raw.root) as ChunkName,
             prev: { index: raw.prevIndex as Index, term: raw.prevTerm as Term },
             through: (raw.through || null) as Index | null,
             time: raw.time || undefined,
-            anchor: raw.anchorRoot.length > 0 ? { root: toHex(raw.anchorRoot) as PartName, at: raw.anchorIndex as Index } : null,
+            anchor: raw.anchorRoot.length > 0 ? { root: toHex(raw.anchorRoot) as ChunkName, at: raw.anchorIndex as Index } : null,
             refused: raw.refused ? { hint: raw.hint } : null,
             rows: raw.firsts.map((_, i) => ({ first: raw.firsts[i] as Index, term: raw.terms[i] as number })),
             more: raw.more.map((each) => readPlain(each as fixture.Plain)),
@@ -66,12 +66,12 @@ it('message types follow the comments after their fields', () => {
       readonly term: Term;
       /** Who wants it. */
       readonly keys: readonly MemberKey[];
-      readonly root: PartName;
+      readonly root: ChunkName;
       /** Before it. */
       readonly prev: { readonly index: Index; readonly term: Term };
       readonly through: Index | null;
       readonly time?: number | undefined;
-      readonly anchor: { readonly root: PartName; readonly at: Index } | null;
+      readonly anchor: { readonly root: ChunkName; readonly at: Index } | null;
       readonly refused: { readonly hint: number } | null;
       readonly rows: readonly { readonly first: Index; readonly term: number }[];
       readonly more: readonly Plain[];

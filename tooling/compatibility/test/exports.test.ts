@@ -180,6 +180,31 @@ it('a recursive type that was renamed is compared by its structure', () => {
   expect(breaksBetween(module('Tree', 'string'), module('Forest', 'number'))).toHaveLength(1);
 });
 
+describe('a renamed type', () => {
+  const module = (exported: string, name: string, type = 'string') =>
+    Surface.of(
+      new Map([
+        [
+          'm',
+          `export { find, type ${exported} }; type ${name} = ${type};
+           declare function find(names: Record<string, ${name}>, first: ${name}['length']): ${name} | null;`,
+        ],
+      ]),
+    );
+  const released = module('Old', 'Old');
+
+  it('is no break if its old name is an alias', () => {
+    expect(breaksBetween(released, module('New, type New as Old', 'New'))).toEqual([]);
+  });
+
+  it('is a break without the alias, or if it has also changed', () => {
+    expect(breaksBetween(released, module('New', 'New'))).toContain('m Old: is gone');
+    expect(breaksBetween(released, module('New, type New as Old', 'New', 'number'))).toEqual([
+      'm Old: is number now, and was string',
+    ]);
+  });
+});
+
 describe('a type that no entry point exports', () => {
   const TEXT = `export { open, close, watch, type WatchOptions };
     declare function open(options: Options): Handle;

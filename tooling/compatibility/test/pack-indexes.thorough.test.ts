@@ -3,7 +3,7 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import {
-  nameOfPart,
+  nameOfChunk,
   type SnapshotStore,
   silentLogger,
   toGroupId,
@@ -26,7 +26,7 @@ const owner = {
 /** Returns nine chunks, which fill two packs and begin a third. */
 function chunksFrom(first: number) {
   const all = Array.from({ length: 9 }, (_, i) => new Uint8Array(16 * 1024).fill(first + i));
-  return new Map(all.map((bytes) => [nameOfPart(bytes, nodeHasher), bytes]));
+  return new Map(all.map((bytes) => [nameOfChunk(bytes, nodeHasher), bytes]));
 }
 const [A, B, C] = [chunksFrom(0), chunksFrom(10), chunksFrom(20)];
 

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { decodeEnvelope, EntryKind, payloadOf, readFrames, toPeerId } from '@smalti/core';
-import { isQueryNumber, kvCommands, operations } from '@smalti/keyspace';
+import { isQueryOpcode, kvCommands, operations } from '@smalti/keyspace';
 import { nodePlatform, openDisk } from '@smalti/platform-node';
 import { openWal } from '@smalti/storage-wal';
 import { expect, it } from 'vitest';
@@ -39,7 +39,7 @@ it.each(RELEASES.filter(hasVersion5))(
       ...envelopes.flatMap((envelope) => ('isSplit' in envelope ? [] : [envelope.command])),
     ].map((bytes) => kvCommands.decode(bytes));
     const logged = commands.flatMap((command) => [command, ...('steps' in command ? command.steps : [])]);
-    const added = operations.filter(({ since, number }) => since === 5 && !isQueryNumber(number));
+    const added = operations.filter(({ since, number }) => since === 5 && !isQueryOpcode(number));
     expect(logged.map(({ op }) => op)).toEqual(expect.arrayContaining(added.map(({ op }) => op)));
     expect(payloadsOf(EntryKind.tick).map(({ length }) => length)).toContain(TICK_WITH_LEAD_BYTES);
   },

@@ -5,9 +5,9 @@ import {
   type Scheduler,
   type Transport,
 } from '@smalti/core';
-import { type Link, type LinkEvents, Switchboard, type SwitchboardParts } from '@smalti/core/transport';
+import { type Link, type LinkEvents, Switchboard, type SwitchboardDeps } from '@smalti/core/transport';
 
-export interface LocalOptions extends Omit<SwitchboardParts, 'limits' | 'connect'> {
+export interface LocalOptions extends Omit<SwitchboardDeps, 'limits' | 'connect'> {
   readonly listen: string;
   readonly limits?: Partial<BondLimits>;
 }

@@ -4,11 +4,11 @@ import {
   type Anchor,
   type AnyStateMachine,
   CheckpointCutter,
+  type ChunkName,
   cursor,
   decodeRoot,
   fromHex,
   itemSource,
-  type PartName,
   SmaltiError,
   type SyncContext,
   silentLogger,
@@ -107,7 +107,7 @@ async function olderThan(agreed: Anchor, cx: SyncContext<AnyStateMachine, unknow
     sections: new Map(sections.map(([name, items]) => [name, itemSource(items)])),
     hasher: cx.hasher,
   });
-  const chunks = new Map<PartName, Uint8Array>();
+  const chunks = new Map<ChunkName, Uint8Array>();
   while (cutter.result === null) for (const { name, bytes } of cutter.step(2 ** 20)) chunks.set(name, bytes);
   const { name } = cutter.result;
   return { anchor: { at, root: name }, rootChunk: chunks.get(name) as Uint8Array, sections };

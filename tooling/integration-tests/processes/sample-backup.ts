@@ -2,10 +2,10 @@ import { writeFileSync } from 'node:fs';
 import { writeBackup } from '@smalti/backup';
 import {
   CheckpointCutter,
+  type ChunkName,
   cursor,
   DEFAULT_CHECKPOINT_FORMAT,
   itemSource,
-  type PartName,
   StateSection,
   textCodec,
   toClusterId,
@@ -33,11 +33,11 @@ export async function writeSampleBackup(file: string, keys: number): Promise<voi
     sections: new Map([[StateSection.machine, itemSource(items)]]),
     hasher: nodeHasher,
   });
-  const parts = new Map<PartName, Uint8Array>();
-  while (cutter.result === null) for (const { name, bytes } of cutter.step(65_536)) parts.set(name, bytes);
+  const chunks = new Map<ChunkName, Uint8Array>();
+  while (cutter.result === null) for (const { name, bytes } of cutter.step(65_536)) chunks.set(name, bytes);
   const { root, name, bytes } = cutter.result;
   const manifest = { anchor: root.anchor, root: name, format: root.format.version, bytes, agreed: true };
-  const get = (names: readonly PartName[]) => Promise.resolve(names.map((each) => parts.get(each) ?? null));
+  const get = (names: readonly ChunkName[]) => Promise.resolve(names.map((each) => chunks.get(each) ?? null));
   const pieces: Uint8Array[] = [];
   for await (const piece of writeBackup({ manifest, parts: { get }, hasher: nodeHasher })) pieces.push(piece);
   writeFileSync(file, Buffer.concat(pieces));

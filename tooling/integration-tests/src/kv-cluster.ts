@@ -26,8 +26,8 @@ export function kvStrategies(options: SnapshotSyncOptions = {}): readonly AnySta
 
 /** A cluster of the reference state machine. By default it keeps the shortest possible log, and takes checkpoints only on request. */
 export class KvCluster extends SimCluster<KvCommand, KvQuery, KvResult, KvMachine> {
-  constructor({ snapshotSync: parts, ...options }: KvClusterOptions = {}) {
-    const sync = () => kvStrategies(parts);
+  constructor({ snapshotSync: syncOptions, ...options }: KvClusterOptions = {}) {
+    const sync = () => kvStrategies(syncOptions);
     super({ machine: () => new KvMachine(), checkpoints: { keepBytes: 0 }, sync, ...options });
   }
 

@@ -1,4 +1,4 @@
-import { type PartName, StateSection } from '@smalti/core';
+import { type ChunkName, StateSection } from '@smalti/core';
 import { draw } from '../src/run/plan.ts';
 import { Clients } from '../src/workloads/clients.ts';
 import { World } from '../src/world/world.ts';
@@ -36,9 +36,9 @@ export class BusyWorld {
   }
 
   /** Returns the chunk of the node's checkpoints that holds the genesis entry. */
-  birthOf(id: string): PartName {
+  birthOf(id: string): ChunkName {
     const { checkpoints } = this.world.truth;
-    const { sections = [] } = checkpoints.headers.get(checkpoints.of(id)[0]?.root as PartName) ?? {};
-    return sections.find(({ name }) => name === StateSection.birth)?.top as PartName;
+    const { sections = [] } = checkpoints.headers.get(checkpoints.of(id)[0]?.root as ChunkName) ?? {};
+    return sections.find(({ name }) => name === StateSection.birth)?.top as ChunkName;
   }
 }

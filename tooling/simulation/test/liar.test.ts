@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import type { ChunksAnswer } from '../src/world/chunk-lies.ts';
 import { LIES, Liar } from '../src/world/liar.ts';
-import type { PartsAnswer } from '../src/world/part-lies.ts';
 
 const bytes = (...values: number[]): Uint8Array => Uint8Array.from(values);
 
@@ -23,11 +23,11 @@ function speaker(liar: Liar): (message: object) => readonly object[] {
   };
 }
 
-const answer = (nonce: number, id: number, ...parts: Uint8Array[]): PartsAnswer => ({
+const answer = (nonce: number, id: number, ...chunks: Uint8Array[]): ChunksAnswer => ({
   type: 'parts',
   nonce,
   id,
-  parts,
+  parts: chunks,
 });
 
 describe('a lying checkpoint provider', () => {

@@ -99,7 +99,7 @@ it('couriers decode the messages of other couriers, and nothing else', () => {
   const root = 'a'.repeat(64) as never;
   const messages = [
     { kind: 'entries', nonce: 7, first: 1, last: 9, maxBytes: 100 },
-    { kind: 'parts', nonce: 7, root, names: [root] },
+    { kind: 'chunks', nonce: 7, root, names: [root] },
     { kind: 'delivery', nonce: 7, pieces: [Uint8Array.of(1, 2)] },
   ] as const;
   for (const message of messages) expect(courierCodec.decode(courierCodec.encode(message))).toEqual(message);

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { bitsOfPart, rot } from '../src/faults/rotten-part.ts';
+import { bitsOfChunk, rot } from '../src/faults/rotten-chunk.ts';
 import { BusyWorld } from './busy-world.ts';
 
 it.each([
@@ -25,7 +25,7 @@ it.each([
   // The log compaction becomes durable a little later.
   const { end } = world.truth;
   await busy.until(() => world.truth.end > end + 150);
-  expect(rot(node, bitsOfPart(node.sim.disk, busy.birthOf('n2'), 1))).toBe(true);
+  expect(rot(node, bitsOfChunk(node.sim.disk, busy.birthOf('n2'), 1))).toBe(true);
   world.kill(node);
   world.boot(node);
   const since = world.timeline.length;

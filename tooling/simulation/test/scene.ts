@@ -19,9 +19,9 @@ import {
   NO_HARD_STATE,
   ORIGIN,
   type Term,
+  toChunkName,
   toClusterId,
   toIncarnation,
-  toPartName,
   toPeerId,
 } from '@smalti/core';
 import { simHasher } from '@smalti/simulator';
@@ -133,5 +133,5 @@ export class Scene {
 }
 
 export function rootOf(number: number) {
-  return toPartName(String(number).repeat(64));
+  return toChunkName(String(number).repeat(64));
 }

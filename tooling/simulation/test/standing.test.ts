@@ -94,9 +94,9 @@ describe('agreed checkpoints are complete', () => {
       expect(marker).toBeGreaterThan(0);
     };
 
-  it('fails when a part is missing, unless a fault has damaged it', () => {
+  it('fails when a chunk is missing, unless a fault has damaged it', () => {
     expect(after(agreedCheckpointsAreWhole, looks(true))).toBeNull();
-    expect(after(agreedCheckpointsAreWhole, looks(false))).toContain('lacks its part');
+    expect(after(agreedCheckpointsAreWhole, looks(false))).toContain('lacks its chunk');
     expect(after(agreedCheckpointsAreWhole, looks(false, true))).toBeNull();
   });
 });

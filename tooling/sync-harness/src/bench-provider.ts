@@ -18,7 +18,7 @@ import { identityOf } from './source.ts';
 import type { SyncBench, TypedMessage } from './sync-bench.ts';
 
 /** The part of the source log that a sync provider has. Default: all of it. */
-export interface ProviderPart {
+export interface ProviderOptions {
   readonly last?: number;
   /** Entries before this index are compacted. */
   readonly first?: number;
@@ -55,7 +55,7 @@ export class BenchProvider<M extends TypedMessage> {
   /** How often the log was read. */
   reads = 0;
   /** The number of chunks that the provider has requested from its store. */
-  partsRead = 0;
+  chunksRead = 0;
   provider: SyncProvider<AnyStateMachine, M>;
   #waiting: (() => void)[] = [];
   readonly #bench: SyncBench<M>;
@@ -63,10 +63,15 @@ export class BenchProvider<M extends TypedMessage> {
   readonly #snapshots: SnapshotView | null;
 
   /** @param store the provider's checkpoint store, if it has one. */
-  constructor(bench: SyncBench<M>, name: string, part: ProviderPart, store: SnapshotStore | null = null) {
+  constructor(
+    bench: SyncBench<M>,
+    name: string,
+    options: ProviderOptions,
+    store: SnapshotStore | null = null,
+  ) {
     this.#bench = bench;
     this.id = identityOf(name).id;
-    const { first = 1, last = bench.lastIndex(), entries = bench.source.slice(0, last) } = part;
+    const { first = 1, last = bench.lastIndex(), entries = bench.source.slice(0, last) } = options;
     const { node, log } = bench.openLog(name, entries);
     this.#node = node;
     this.log = log;
@@ -175,7 +180,7 @@ export class BenchProvider<M extends TypedMessage> {
       manifests: () => store.manifests(),
       has: (name) => store.has(name),
       get: (name, done) => {
-        this.partsRead += 1;
+        this.chunksRead += 1;
         store.get(name, (error, bytes) => this.#soon(() => done(error, bytes)));
       },
       lease: (root, until) => store.lease(root, until),

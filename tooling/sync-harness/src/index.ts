@@ -1,5 +1,5 @@
 export { BenchJoiner, type JoinerOptions } from './bench-joiner.ts';
-export { BenchProvider, type ProviderPart } from './bench-provider.ts';
+export { BenchProvider, type ProviderOptions } from './bench-provider.ts';
 export { cluster, damaged, framer, group, identityOf, makeLog, network, sealed } from './source.ts';
 export {
   type Conditions,

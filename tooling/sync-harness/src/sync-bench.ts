@@ -14,7 +14,7 @@ import {
 import { type SimNode, Simulation, simHasher } from '@smalti/simulator';
 import { memoryStore } from '@smalti/storage-memory';
 import type { BenchJoiner } from './bench-joiner.ts';
-import type { BenchProvider, ProviderPart } from './bench-provider.ts';
+import type { BenchProvider, ProviderOptions } from './bench-provider.ts';
 import { group, identityOf, network } from './source.ts';
 
 export const TIMING = { heartbeatMs: 50, electionMs: 500 };
@@ -55,7 +55,7 @@ export interface Delivered<M> {
 export abstract class SyncBench<
   M extends TypedMessage,
   P extends BenchProvider<M> = BenchProvider<M>,
-  Part extends ProviderPart = ProviderPart,
+  Options extends ProviderOptions = ProviderOptions,
 > {
   readonly sim: Simulation;
   readonly source: readonly Entry[];
@@ -83,11 +83,11 @@ export abstract class SyncBench<
   /** Creates the strategy that every node uses. */
   abstract strategy(): StateSync<AnyStateMachine, M>;
 
-  protected abstract make(name: string, part?: Part): P;
+  protected abstract make(name: string, options?: Options): P;
 
   /** Adds a provider. */
-  add(name: string, part?: Part): P {
-    const provider = this.make(name, part);
+  add(name: string, options?: Options): P {
+    const provider = this.make(name, options);
     this.providers.set(provider.id, provider);
     this.joiner.wake();
     return provider;

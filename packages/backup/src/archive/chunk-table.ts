@@ -1,4 +1,4 @@
-import type { PartName } from '@smalti/core';
+import type { ChunkName } from '@smalti/core';
 
 /**
  * A row holds the chunk's name in eight 32-bit words, and then the pack's number, the offset and the length. A length of 0 marks a free
@@ -25,7 +25,7 @@ export class ChunkTable {
   #size = 0;
   readonly #row = new Uint32Array(ROW_WORDS);
 
-  get(name: PartName): ChunkPlace | null {
+  get(name: ChunkName): ChunkPlace | null {
     const at = this.#find(this.#parse(name)) + NAME_WORDS;
     const length = this.#rows[at + 2] as number;
     return length === 0
@@ -34,13 +34,13 @@ export class ChunkTable {
   }
 
   /** Adds a chunk's location. If the chunk is already in the table, its earlier location is kept. */
-  add(name: PartName, { pack, offset, length }: ChunkPlace): void {
+  add(name: ChunkName, { pack, offset, length }: ChunkPlace): void {
     if (this.#size * ROW_WORDS * 4 > this.#rows.length * 3) this.#grow();
     this.#parse(name).set([pack, offset, length], NAME_WORDS);
     this.#insert(this.#row);
   }
 
-  #parse(name: PartName): Uint32Array {
+  #parse(name: ChunkName): Uint32Array {
     for (let i = 0; i < NAME_WORDS; i++) this.#row[i] = Number.parseInt(name.slice(8 * i, 8 * i + 8), 16);
     return this.#row;
   }

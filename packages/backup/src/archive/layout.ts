@@ -7,7 +7,7 @@
  *
  * A generation is named by a 10-digit number and a random suffix. Its manifests refer only to its own packs.
  */
-import { type ArchiveObject, type ClusterId, type PartName, SmaltiError } from '@smalti/core';
+import { type ArchiveObject, type ChunkName, type ClusterId, SmaltiError } from '@smalti/core';
 import type { ArchiveClient } from './archive-client.ts';
 
 const VERSION = 'v1';
@@ -23,7 +23,7 @@ export interface ArchivedCheckpoint {
   readonly index: number;
   /** Group time at that index, in milliseconds. */
   readonly time: number;
-  readonly root: PartName;
+  readonly root: ChunkName;
   /** The first 16 hex digits of the manifest's SHA-256. */
   readonly checksum: string;
 }
@@ -130,7 +130,7 @@ function generationsOf(objects: readonly ArchiveObject[]): Generation[] {
         ...place,
         index: Number(index),
         time: Number(time),
-        root: root as PartName,
+        root: root as ChunkName,
         checksum,
       });
       if (storedAt !== undefined) found.storedAt.set(key, storedAt);

@@ -4,7 +4,7 @@
  *   log/<cluster>/segments-1/<first>-<last>-<first time>-<last time>-<lead>-<parent>-<id>-<checksum>[-c<index>_<root>][-skip]
  *                /histories-1/<index>-<hash>
  */
-import type { ClusterId, PartName } from '@smalti/core';
+import type { ChunkName, ClusterId } from '@smalti/core';
 import type { ArchiveClient } from './archive-client.ts';
 import type { ArchivedCheckpoint } from './layout.ts';
 
@@ -42,7 +42,7 @@ export interface Segment {
 export type Path = readonly Segment[];
 
 /** Returns the 16 hex digits that stand for a checkpoint in keys and records. */
-export function shortName({ root }: { readonly root: PartName }): string {
+export function shortName({ root }: { readonly root: ChunkName }): string {
   return root.slice(0, 16);
 }
 

@@ -7,11 +7,11 @@
 import {
   ByteReader,
   ByteWriter,
+  type ChunkName,
   DecodeError,
   fromHex,
   type Hasher,
   type Manifest,
-  type PartName,
   toHex,
 } from '@smalti/core';
 import { decodeManifest, encodeManifest } from '../checkpoint/manifest.ts';
@@ -24,7 +24,7 @@ export const MAX_OBJECT_BYTES = 16 * 1024 * 1024;
 
 /** The location of a chunk in its pack. */
 export interface IndexEntry {
-  readonly name: PartName;
+  readonly name: ChunkName;
   readonly offset: number;
   readonly length: number;
 }
@@ -58,7 +58,7 @@ export function decodeIndex(
     const entries: IndexEntry[] = [];
     let offset = 0;
     while (reader.remaining > 0) {
-      const [name, length] = [toHex(reader.raw(NAME_BYTES)) as PartName, reader.varint()];
+      const [name, length] = [toHex(reader.raw(NAME_BYTES)) as ChunkName, reader.varint()];
       if (length === 0) return null;
       entries.push({ name, offset, length });
       offset += length;

@@ -1,4 +1,4 @@
-import { type ArchivedParts, isNameOf, type PartName, type PartRead } from '@smalti/core';
+import { type ArchivedChunks, type ChunkName, type ChunkRead, isNameOf } from '@smalti/core';
 import { type ArchiveClient, forEachConcurrently } from './archive-client.ts';
 import { type ChunkPlace, ChunkTable } from './chunk-table.ts';
 import { type Generation, type GenerationName, indexKey, packKey } from './layout.ts';
@@ -14,10 +14,10 @@ export interface Pack {
   readonly bytes: number;
 }
 
-type Placed = ChunkPlace & { readonly name: PartName };
+type Placed = ChunkPlace & { readonly name: ChunkName };
 
 /** A subset of an archive's packs, with the location of each chunk in those packs. */
-export class PackSet implements ArchivedParts {
+export class PackSet implements ArchivedChunks {
   readonly packs: Pack[] = [];
   readonly #client: ArchiveClient;
   readonly #table = new ChunkTable();
@@ -26,11 +26,11 @@ export class PackSet implements ArchivedParts {
     this.#client = client;
   }
 
-  has(name: PartName): boolean {
+  has(name: ChunkName): boolean {
     return this.#table.get(name) !== null;
   }
 
-  packOf(name: PartName): Pack | undefined {
+  packOf(name: ChunkName): Pack | undefined {
     return this.packs[this.#table.get(name)?.pack ?? -1];
   }
 
@@ -83,7 +83,7 @@ export class PackSet implements ArchivedParts {
     return isPresent;
   }
 
-  plan(names: Iterable<PartName>, maxBytes: number): readonly PartRead[] {
+  plan(names: Iterable<ChunkName>, maxBytes: number): readonly ChunkRead[] {
     const placed: Placed[] = [];
     for (const name of names) {
       const place = this.#table.get(name);
@@ -103,7 +103,7 @@ export class PackSet implements ArchivedParts {
     return runs.map((run) => this.#readOf(run));
   }
 
-  #readOf(chunks: readonly Placed[]): PartRead {
+  #readOf(chunks: readonly Placed[]): ChunkRead {
     const { pack, offset } = chunks[0] as Placed;
     const length = endOf(chunks.at(-1) as Placed) - offset;
     const { generation, id } = this.packs[pack] as Pack;

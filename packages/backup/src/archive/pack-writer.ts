@@ -1,4 +1,4 @@
-import { ByteWriter, type PartName } from '@smalti/core';
+import { ByteWriter, type ChunkName } from '@smalti/core';
 import type { ArchiveClient } from './archive-client.ts';
 import { type GenerationName, indexKey, packKey } from './layout.ts';
 import { encodeIndex, type IndexEntry, packIdOf } from './objects.ts';
@@ -17,7 +17,7 @@ export class PackWriter {
   readonly #signal: AbortSignal;
   readonly #inFlight: Promise<void>[] = [];
   #content = new ByteWriter();
-  readonly #entries = new Map<PartName, IndexEntry>();
+  readonly #entries = new Map<ChunkName, IndexEntry>();
 
   /** @param packs receives each pack when its upload starts. */
   constructor(
@@ -35,11 +35,11 @@ export class PackWriter {
   }
 
   /** Returns true if the chunk is in the pack that is being filled. */
-  has(name: PartName): boolean {
+  has(name: ChunkName): boolean {
     return this.#entries.has(name);
   }
 
-  async add(name: PartName, bytes: Uint8Array): Promise<void> {
+  async add(name: ChunkName, bytes: Uint8Array): Promise<void> {
     if (this.#content.length + bytes.length > this.#packBytes) await this.#flush();
     this.#entries.set(name, { name, offset: this.#content.length, length: bytes.length });
     this.#content.raw(bytes);

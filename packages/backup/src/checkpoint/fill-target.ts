@@ -1,10 +1,10 @@
-import type { Manifest, PartName, SmaltiError, SnapshotStore, StoreCallback } from '@smalti/core';
+import type { ChunkName, Manifest, SmaltiError, SnapshotStore, StoreCallback } from '@smalti/core';
 
 /** The checkpoint that a new cluster begins with. */
 export interface NewCheckpoint {
   readonly manifest: Manifest;
   /** The new root, and any other reachable chunks that the backup does not contain. */
-  readonly parts: ReadonlyMap<PartName, Uint8Array>;
+  readonly parts: ReadonlyMap<ChunkName, Uint8Array>;
 }
 
 /** The destination of a restore. */
@@ -17,7 +17,7 @@ export interface Target {
 /** Stores the batches, and then commits the target's checkpoint. */
 export async function fillTarget(
   { store, checkpoint }: Target,
-  batches: AsyncIterable<ReadonlyMap<PartName, Uint8Array>>,
+  batches: AsyncIterable<ReadonlyMap<ChunkName, Uint8Array>>,
 ): Promise<void> {
   const lease = store.lease(null, Number.POSITIVE_INFINITY);
   try {

@@ -5,8 +5,8 @@ import {
   DecodeError,
   fromHex,
   type Manifest,
+  toChunkName,
   toHex,
-  toPartName,
 } from '@smalti/core';
 
 const MAX_MANIFEST_BYTES = 1024;
@@ -27,7 +27,7 @@ export function decodeManifest(bytes: Uint8Array): Manifest {
   if (bytes.length > MAX_MANIFEST_BYTES) throw new DecodeError(`a manifest of ${bytes.length} bytes`, 0);
   const reader = new ByteReader(bytes);
   const [index, term] = [reader.varint(), reader.varint()];
-  const root = toPartName(toHex(reader.raw(32)));
+  const root = toChunkName(toHex(reader.raw(32)));
   const manifest = { root, format: reader.varint(), bytes: reader.varint(), agreed: reader.u8() === 1 };
   reader.end();
   return { anchor: cursor(term, index), ...manifest };

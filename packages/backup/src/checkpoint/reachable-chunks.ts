@@ -1,8 +1,8 @@
 import {
-  DamagedPart,
+  type ChunkName,
+  DamagedChunk,
   type Hasher,
   type Manifest,
-  type PartName,
   type ReachStep,
   reach,
   SmaltiError,
@@ -18,12 +18,12 @@ const NAME_SLOTS = 16 * 1024;
 /** The source of a checkpoint's chunks, e.g. a `SnapshotStore` wrapped by {@link chunkSourceOf}. */
 export interface ChunkSource {
   /** Returns the bytes of each chunk in order, with null for a missing or corrupt chunk. Called with at most 64 names. */
-  get(names: readonly PartName[]): Promise<readonly (Uint8Array | null)[]>;
+  get(names: readonly ChunkName[]): Promise<readonly (Uint8Array | null)[]>;
 }
 
 /** Adapts a store as the source of a backup's chunks. */
 export function chunkSourceOf(store: SnapshotStore): ChunkSource {
-  const get = (name: PartName): Promise<Uint8Array | null> =>
+  const get = (name: ChunkName): Promise<Uint8Array | null> =>
     new Promise((resolve, reject) => {
       store.get(name, (error, bytes) => (error === null ? resolve(bytes) : reject(error)));
     });
@@ -53,8 +53,8 @@ export function requireAgreed({ agreed, anchor }: Manifest): void {
  */
 export async function* reachableChunks(
   { manifest, parts: chunks, hasher }: BackupContent,
-  isWanted: (name: PartName) => boolean = () => true,
-): AsyncGenerator<readonly (readonly [PartName, Uint8Array])[], void> {
+  isWanted: (name: ChunkName) => boolean = () => true,
+): AsyncGenerator<readonly (readonly [ChunkName, Uint8Array])[], void> {
   const recent = new RecentNames();
   const search = reach(manifest.root, hasher, (name) => /* mark: skips-subtree */ recent.has(name));
   try {
@@ -68,28 +68,31 @@ export async function* reachableChunks(
       for (let at = 0; at < names.length; at += MAX_BATCH_CHUNKS) {
         const some = names.slice(at, at + MAX_BATCH_CHUNKS).filter(isWanted);
         const read = some.length === 0 ? [] : await readAll(chunks, some);
-        yield read.map((bytes, i) => [some[i] as PartName, bytes]);
+        yield read.map((bytes, i) => [some[i] as ChunkName, bytes]);
       }
       for (const name of names) recent.add(name);
       step = search.next();
     }
   } catch (error) {
-    if (error instanceof DamagedPart) throw damaged(error.part, error.message, error);
+    if (error instanceof DamagedChunk) throw damaged(error.part, error.message, error);
     throw error;
   }
 }
 
 /** @throws SmaltiError `STORAGE_CORRUPT` if a chunk is missing. */
-export async function readAll(from: ChunkSource, names: readonly PartName[]): Promise<readonly Uint8Array[]> {
+export async function readAll(
+  from: ChunkSource,
+  names: readonly ChunkName[],
+): Promise<readonly Uint8Array[]> {
   const answers = await from.get(names);
   return names.map((name, i) => answers[i] ?? refuse(name));
 }
 
-function refuse(chunk: PartName): never {
+function refuse(chunk: ChunkName): never {
   throw damaged(chunk, `chunk ${chunk}: it is missing`);
 }
 
-function damaged(chunk: PartName, what: string, cause?: unknown): SmaltiError {
+function damaged(chunk: ChunkName, what: string, cause?: unknown): SmaltiError {
   const message = `the checkpoint cannot be backed up: ${what}; back up another node, or wait until this one has repaired it`;
   return new SmaltiError('STORAGE_CORRUPT', message, { cause, details: { part: chunk } });
 }
@@ -99,17 +102,17 @@ function damaged(chunk: PartName, what: string, cause?: unknown): SmaltiError {
  * chunks are usually close together or rare.
  */
 class RecentNames {
-  readonly #slots: (PartName | undefined)[] = new Array(NAME_SLOTS);
+  readonly #slots: (ChunkName | undefined)[] = new Array(NAME_SLOTS);
 
-  has(name: PartName): boolean {
+  has(name: ChunkName): boolean {
     return this.#slots[slotOf(name)] === name;
   }
 
-  add(name: PartName): void {
+  add(name: ChunkName): void {
     this.#slots[slotOf(name)] = name;
   }
 }
 
-function slotOf(name: PartName): number {
+function slotOf(name: ChunkName): number {
   return Number.parseInt(name.slice(0, 8), 16) % NAME_SLOTS;
 }

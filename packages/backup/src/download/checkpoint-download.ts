@@ -1,4 +1,4 @@
-import { type CheckpointRoot, DamagedPart, type PartName, PartPlan, SmaltiError } from '@smalti/core';
+import { type CheckpointRoot, type ChunkName, ChunkPlan, DamagedChunk, SmaltiError } from '@smalti/core';
 import { type ArchiveClient, forEachConcurrently } from '../archive/archive-client.ts';
 import { type ArchivedCheckpoint, listGenerations, packKey } from '../archive/layout.ts';
 import { readManifestObject } from '../archive/objects.ts';
@@ -20,14 +20,14 @@ export class CheckpointDownload {
   readonly #checkpoint: ArchivedCheckpoint;
   readonly #signal: AbortSignal;
   readonly #packs: PackSet;
-  readonly #plan: PartPlan;
+  readonly #plan: ChunkPlan;
 
   private constructor(client: ArchiveClient, checkpoint: ArchivedCheckpoint, signal: AbortSignal) {
     this.#client = client;
     this.#checkpoint = checkpoint;
     this.#signal = signal;
     this.#packs = new PackSet(client);
-    this.#plan = new PartPlan({ root: checkpoint.root, hasher: client.ports.hasher, whole: () => false });
+    this.#plan = new ChunkPlan({ root: checkpoint.root, hasher: client.ports.hasher, whole: () => false });
   }
 
   /**
@@ -81,10 +81,10 @@ export class CheckpointDownload {
     }
   }
 
-  async *#batches(progress: Progress): AsyncGenerator<ReadonlyMap<PartName, Uint8Array>, void> {
+  async *#batches(progress: Progress): AsyncGenerator<ReadonlyMap<ChunkName, Uint8Array>, void> {
     const plan = this.#plan;
     while (!plan.done) {
-      const names: PartName[] = [];
+      const names: ChunkName[] = [];
       for (let bytes = 0; bytes < BATCH_BYTES; ) {
         const [name] = plan.take(1);
         if (name === undefined) break;
@@ -96,10 +96,10 @@ export class CheckpointDownload {
     }
   }
 
-  async #read(names: readonly PartName[]): Promise<ReadonlyMap<PartName, Uint8Array>> {
+  async #read(names: readonly ChunkName[]): Promise<ReadonlyMap<ChunkName, Uint8Array>> {
     const absent = names.find((name) => !this.#packs.has(name));
     if (absent !== undefined) throw this.#damaged(`chunk ${absent} is in none of its packs`);
-    const batch = new Map<PartName, Uint8Array>();
+    const batch = new Map<ChunkName, Uint8Array>();
     await forEachConcurrently(this.#packs.plan(names, MAX_READ_BYTES), async (read) => {
       const chunks = await read.run(this.#signal);
       for (const [i, name] of read.names.entries()) batch.set(name, this.#accept(name, chunks[i] ?? null));
@@ -107,13 +107,13 @@ export class CheckpointDownload {
     return batch;
   }
 
-  #accept(name: PartName, bytes: Uint8Array | null): Uint8Array {
+  #accept(name: ChunkName, bytes: Uint8Array | null): Uint8Array {
     if (bytes === null)
       throw this.#damaged(`chunk ${name} in pack ${this.#packs.packOf(name)?.id} is corrupt`);
     try {
       this.#plan.add(name, bytes);
     } catch (error) {
-      throw error instanceof DamagedPart ? this.#damaged(error.message) : error;
+      throw error instanceof DamagedChunk ? this.#damaged(error.message) : error;
     }
     this.parts += 1;
     return bytes;

@@ -1,11 +1,11 @@
-import type { PartArchive } from '@smalti/core';
+import type { ChunkArchive } from '@smalti/core';
 import type { ArchiveClient } from '../archive/archive-client.ts';
 import { listGenerations } from '../archive/layout.ts';
 import { readManifestObject } from '../archive/objects.ts';
 import { PackSet } from '../archive/pack-set.ts';
 
 /** Returns an archive as a source of checkpoint chunks, for `StateSync.withArchive`. */
-export function chunkArchive(client: ArchiveClient): PartArchive {
+export function chunkArchive(client: ArchiveClient): ChunkArchive {
   return {
     async open(cluster, root, signal, progress) {
       const generations = await listGenerations(client, cluster, signal);

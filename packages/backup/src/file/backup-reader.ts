@@ -1,4 +1,4 @@
-import { DecodeError, type Hasher, type Manifest, nameOfPart, type PartName } from '@smalti/core';
+import { type ChunkName, DecodeError, type Hasher, type Manifest, nameOfChunk } from '@smalti/core';
 import { decodeManifest } from '../checkpoint/manifest.ts';
 import type { ByteSource } from './byte-source.ts';
 import { damagedBackup, notABackup, unknownVersion } from './errors.ts';
@@ -21,7 +21,7 @@ const AHEAD_BYTES = 1024 * 1024;
 
 /** A checkpoint chunk read from a backup. */
 export interface BackupChunk {
-  readonly name: PartName;
+  readonly name: ChunkName;
   readonly bytes: Uint8Array;
   /** The file offset of the chunk's record. */
   readonly offset: number;
@@ -68,7 +68,7 @@ export class BackupReader {
       const offset = this.#at;
       const chunk = await readRecord(this.#buffer, this.#source, offset, this.#hasher);
       if (chunk === null) break;
-      const name = nameOfPart(chunk, this.#hasher);
+      const name = nameOfChunk(chunk, this.#hasher);
       this.#seal.add(name);
       records += 1;
       bytes += chunk.length;

@@ -1,4 +1,4 @@
-import type { PartName } from '@smalti/core';
+import type { ChunkName } from '@smalti/core';
 
 /** How many hex digits of each chunk name are stored: 52 bits, which fit in a double. A match is confirmed by reading the chunk. */
 const TAG_DIGITS = 13;
@@ -28,14 +28,14 @@ export class ChunkOffsets {
     return this.#asked;
   }
 
-  add(name: PartName, offset: number): void {
+  add(name: ChunkName, offset: number): void {
     if (this.#size * 4 > this.#tags.length * 3) this.#grow();
     this.#put(tagOf(name), offset);
     this.#size += 1;
   }
 
   /** Yields the slots that may hold the chunk. */
-  *slots(name: PartName): Generator<number, void> {
+  *slots(name: ChunkName): Generator<number, void> {
     const tag = tagOf(name);
     const mask = this.#tags.length - 1;
     for (let slot = tag % this.#tags.length; this.#offsets[slot] !== 0; slot = (slot + 1) & mask) {
@@ -71,6 +71,6 @@ export class ChunkOffsets {
   }
 }
 
-function tagOf(name: PartName): number {
+function tagOf(name: ChunkName): number {
   return Number.parseInt(name.slice(0, TAG_DIGITS), 16);
 }

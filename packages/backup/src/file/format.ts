@@ -1,4 +1,4 @@
-import { fromHex, type Hasher, type PartName } from '@smalti/core';
+import { type ChunkName, fromHex, type Hasher } from '@smalti/core';
 
 /*
  * The backup format, little-endian:
@@ -104,7 +104,7 @@ export class Seal {
     return this.#hash;
   }
 
-  add(name: PartName): void {
+  add(name: ChunkName): void {
     this.#hash = this.#hasher.sha256(this.#hash, fromHex(name));
   }
 }

@@ -1,4 +1,4 @@
-import type { CheckpointRoot, Hasher, PartName } from '@smalti/core';
+import type { CheckpointRoot, ChunkName, Hasher } from '@smalti/core';
 import { fillTarget, type Target } from '../checkpoint/fill-target.ts';
 import { BackupReader } from './backup-reader.ts';
 import type { ByteSource, ReadOptions } from './byte-source.ts';
@@ -40,9 +40,9 @@ async function* batchesOf(
   source: ByteSource,
   hasher: Hasher,
   onProgress: (done: number) => void,
-): AsyncGenerator<ReadonlyMap<PartName, Uint8Array>, void> {
+): AsyncGenerator<ReadonlyMap<ChunkName, Uint8Array>, void> {
   const reader = await BackupReader.open(source, hasher);
-  let batch = new Map<PartName, Uint8Array>();
+  let batch = new Map<ChunkName, Uint8Array>();
   let bytes = 0;
   for await (const chunk of reader.parts()) {
     if (chunk.name === reader.manifest.root) continue;

@@ -1,10 +1,10 @@
 import {
   type CheckpointRoot,
-  DamagedPart,
+  type ChunkName,
+  DamagedChunk,
   type Hasher,
   type Manifest,
-  nameOfPart,
-  type PartName,
+  nameOfChunk,
   type SmaltiError,
   sameCursor,
   verifyCheckpoint,
@@ -98,7 +98,7 @@ async function walk(
     }
     return step.value;
   } catch (error) {
-    if (error instanceof DamagedPart) {
+    if (error instanceof DamagedChunk) {
       const found = await chunks.find(error.part);
       const offset = found === null ? 0 : found.offset;
       throw damagedBackup(source, offset, error.message, error);
@@ -132,7 +132,7 @@ class ChunkLookup {
   }
 
   /** Returns a chunk's bytes and marks the chunk as reachable. Returns null if the backup lacks the chunk. */
-  async take(name: PartName): Promise<Uint8Array | null> {
+  async take(name: ChunkName): Promise<Uint8Array | null> {
     const found = await this.find(name);
     if (found === null) return null;
     this.#offsets.mark(found.slot);
@@ -140,12 +140,12 @@ class ChunkLookup {
   }
 
   async find(
-    name: PartName,
+    name: ChunkName,
   ): Promise<{ readonly slot: number; readonly offset: number; readonly bytes: Uint8Array } | null> {
     for (const slot of this.#offsets.slots(name)) {
       const offset = this.#offsets.offsetAt(slot);
       const bytes = await this.#readAt(offset);
-      if (nameOfPart(bytes, this.#hasher) === name) return { slot, offset, bytes };
+      if (nameOfChunk(bytes, this.#hasher) === name) return { slot, offset, bytes };
     }
     return null;
   }

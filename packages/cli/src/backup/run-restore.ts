@@ -23,7 +23,7 @@ import {
   UsageError,
 } from '@smalti/node/internal';
 import { nodeHasher } from '@smalti/platform-node';
-import { appendArchived, type Founding, foundFrom, goOnFrom } from '@smalti/raft';
+import { appendArchived, bootstrapFromCheckpoint, continueFromCheckpoint, type Founding } from '@smalti/raft';
 import { BackupFile, type Stdin } from '../backup-file/backup-file.ts';
 import { awaitStore } from '../data-directory/await-store.ts';
 import { NewNode } from '../data-directory/new-node.ts';
@@ -74,7 +74,7 @@ export async function runRestore(
     const node = await NewNode.make(log, settings, keys);
     begun.push(node);
     // Entries need their checkpoint's term and client sessions.
-    const found = hasEntries(point) ? goOnFrom : foundFrom;
+    const found = hasEntries(point) ? continueFromCheckpoint : bootstrapFromCheckpoint;
     return { node, old, point, store: node.store, checkpoint: found(old, node.founder, nodeHasher) };
   };
   let restored: Restored;

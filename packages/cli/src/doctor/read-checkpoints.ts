@@ -1,12 +1,12 @@
 import { join } from 'node:path';
 import {
   type CheckpointRoot,
-  DamagedPart,
+  type ChunkName,
+  DamagedChunk,
   type GroupId,
   type Hasher,
   type Manifest,
   openRoot,
-  type PartName,
   reach,
   SmaltiError,
   type SnapshotStore,
@@ -38,7 +38,7 @@ export interface ReadCheckpoints {
   readonly store: SnapshotStore;
   readonly reports: readonly CheckpointReport[];
   /** The roots of the complete checkpoints, by name. */
-  readonly roots: ReadonlyMap<PartName, CheckpointRoot>;
+  readonly roots: ReadonlyMap<ChunkName, CheckpointRoot>;
 }
 
 /**
@@ -66,8 +66,8 @@ export async function readCheckpoints(
     const owner = { ...found, ...node };
     const store = await stores.openCheckpoints(platform, owner);
     const reports: CheckpointReport[] = [];
-    const roots = new Map<PartName, CheckpointRoot>();
-    const intact = new Set<PartName>();
+    const roots = new Map<ChunkName, CheckpointRoot>();
+    const intact = new Set<ChunkName>();
     for (const manifest of store.manifests()) {
       const { anchor, agreed, bytes } = manifest;
       const { chunks, missing, root } = await checkChunks(store, manifest, platform.hasher, intact);
@@ -98,9 +98,9 @@ async function checkChunks(
   store: SnapshotStore,
   { root: name }: Manifest,
   hasher: Hasher,
-  intact: Set<PartName>,
+  intact: Set<ChunkName>,
 ): Promise<{ readonly chunks: number; readonly missing: number; readonly root: CheckpointRoot | null }> {
-  const get = (chunk: PartName) => awaitStore<Uint8Array | null>((done) => store.get(chunk, done));
+  const get = (chunk: ChunkName) => awaitStore<Uint8Array | null>((done) => store.get(chunk, done));
   let [chunks, missing] = [0, 0];
   try {
     const search = reach(name, hasher, () => false);
@@ -122,12 +122,12 @@ async function checkChunks(
     return { chunks, missing, root: bytes === null ? null : openRoot(name, bytes, hasher) };
   } catch (error) {
     // The chunk matches its hash, but does not belong to this checkpoint.
-    if (error instanceof DamagedPart) return { chunks, missing: missing + 1, root: null };
+    if (error instanceof DamagedChunk) return { chunks, missing: missing + 1, root: null };
     throw error;
   }
 }
 
-/** Returns the root of a checkpoint that is known to be complete. `findRemains` needs this lookup. */
+/** Returns the root of a checkpoint that is known to be complete. `inspectSurvivor` needs this lookup. */
 export function rootIn(
   { roots }: Pick<ReadCheckpoints, 'roots'>,
   { root, anchor }: Manifest,

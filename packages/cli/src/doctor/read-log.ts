@@ -17,7 +17,7 @@ import {
 } from '@smalti/core';
 import { type DirectoryStores, findOwner } from '@smalti/node/internal';
 import { nodeHasher, nodePlatform } from '@smalti/platform-node';
-import { findRemains, type Remains, wentBack } from '@smalti/raft';
+import { inspectSurvivor, isRolledBack, type SurvivingReplica } from '@smalti/raft';
 import { awaitStore } from '../data-directory/await-store.ts';
 import { damage, damageOf, type Finding, note } from './finding.ts';
 import { findingsLogger, meaningOfLog } from './findings-logger.ts';
@@ -93,10 +93,10 @@ export async function readGroup(
       return null;
     }
     const stores = { log, checkpoints: own?.store ?? null };
-    const remains = await findRemains(stores, nodeHasher, async (manifest) =>
+    const remains = await inspectSurvivor(stores, nodeHasher, async (manifest) =>
       rootIn(own as ReadCheckpoints, manifest),
     );
-    if (remains.doubt || wentBack(store.record?.bytes ?? new Uint8Array(0), group))
+    if (remains.doubt || isRolledBack(store.record?.bytes ?? new Uint8Array(0), group))
       findings.push(inDoubt(remains));
     const root = remains.checkpoint === null ? null : rootIn(own as ReadCheckpoints, remains.checkpoint);
     const version = await readEntries(log, remains.cluster, nodeHasher);
@@ -121,7 +121,7 @@ export async function readGroup(
   }
 }
 
-function inDoubt({ last }: Remains): Finding {
+function inDoubt({ last }: SurvivingReplica): Finding {
   const text =
     `entries that the node acknowledged after entry ${last.index} may be missing: the end of its log was ` +
     'corrupt, or its directory was rolled back. Start the node: it fetches the log from its peers before its ' +
@@ -129,7 +129,9 @@ function inDoubt({ last }: Remains): Finding {
   return damage('STORAGE_CORRUPT', text);
 }
 
-function membersOf({ configuration: { voters, outgoing, learners } }: Remains): GroupReport['members'] {
+function membersOf({
+  configuration: { voters, outgoing, learners },
+}: SurvivingReplica): GroupReport['members'] {
   const isNew = new Set(voters.map(({ id }) => id));
   const voting = [...voters, ...outgoing.filter(({ id }) => !isNew.has(id))];
   return [

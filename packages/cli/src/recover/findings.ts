@@ -1,6 +1,6 @@
 import { membersOf } from '@smalti/core';
 import type { Successor } from '@smalti/node/internal';
-import type { Remains } from '@smalti/raft';
+import type { SurvivingReplica } from '@smalti/raft';
 
 /** A machine-readable account of the cluster data that a node's directory holds, and of what may be missing. */
 export interface Findings {
@@ -32,7 +32,7 @@ export interface Findings {
 export function findingsOf(
   directory: string,
   id: string,
-  { cluster, group, configuration, last, time, committed, term, doubt }: Remains,
+  { cluster, group, configuration, last, time, committed, term, doubt }: SurvivingReplica,
   running: readonly string[],
   successor: Successor | null,
 ): Findings {

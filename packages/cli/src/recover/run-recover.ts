@@ -12,7 +12,7 @@ import {
   UsageError,
 } from '@smalti/node/internal';
 import { nodeHasher } from '@smalti/platform-node';
-import { findRemains, foundFromRemains, type Remains } from '@smalti/raft';
+import { bootstrapFromSurvivor, inspectSurvivor, type SurvivingReplica } from '@smalti/raft';
 import { NewNode } from '../data-directory/new-node.ts';
 import { startInstructions } from '../data-directory/start-instructions.ts';
 import type { NewPlace, RecoverSettings } from '../settings/backup-settings.ts';
@@ -45,7 +45,7 @@ export async function runRecover(
   const successor = await successorOf(data);
   const old = await SurvivingNode.open({ ...settings, keyComments: comments, isDryRun: into === null }, keys);
   try {
-    const remains = await findRemains(old, nodeHasher);
+    const remains = await inspectSurvivor(old, nodeHasher);
     const call = () => callMembers(remains, old.identity, settings.network, keys);
     const running = await call();
     const findings = findingsOf(data, settings.id, remains, running, successor);
@@ -114,7 +114,7 @@ async function makeNode(
   { data, address }: NewPlace,
   keys: readonly Uint8Array[],
   old: SurvivingNode,
-  remains: Remains,
+  remains: SurvivingReplica,
 ): Promise<NewNode> {
   const { data: from, id } = settings;
   const { log: folder, release } = await beginRestore(data);
@@ -122,7 +122,7 @@ async function makeNode(
     const node = await NewNode.make(folder, { ...settings, data, address }, keys);
     try {
       await node.writeLog((log) =>
-        foundFromRemains(old, remains, node.founder, { log, checkpoints: node.store }, nodeHasher),
+        bootstrapFromSurvivor(old, remains, node.founder, { log, checkpoints: node.store }, nodeHasher),
       );
     } finally {
       await node.close();

@@ -7,7 +7,7 @@ import {
   toNetworkId,
 } from '@smalti/core';
 import { nodePlatform } from '@smalti/platform-node';
-import { findRunning, type Remains } from '@smalti/raft';
+import { findRunning, type SurvivingReplica } from '@smalti/raft';
 import { wsTransport } from '@smalti/transport-ws';
 
 /** How long a member has to answer. This leaves time for TCP to retry a connection after a lost packet. */
@@ -15,7 +15,7 @@ const ANSWER_MS = 3_000;
 
 /** Returns the members of the old cluster that respond at their last known addresses. */
 export async function callMembers(
-  remains: Remains,
+  remains: SurvivingReplica,
   self: StoreIdentity,
   network: string,
   keys: readonly Uint8Array[],
@@ -36,7 +36,7 @@ export async function callMembers(
  */
 export function refuseRunning(
   running: readonly PeerId[],
-  { cluster, configuration }: Remains,
+  { cluster, configuration }: SurvivingReplica,
   { node }: StoreIdentity,
 ): void {
   if (running.length === 0) return;

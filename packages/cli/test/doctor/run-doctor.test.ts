@@ -23,7 +23,7 @@ import {
   type GroupLog,
   type HardState,
   type Index,
-  nameOfPart,
+  nameOfChunk,
   silentLogger,
   type Term,
   toGroupId,
@@ -216,7 +216,7 @@ describe('smalti doctor', () => {
       const owner = (await findChunksOwner({ ...platform, disk })) as ChunksOwner;
       const store = await openChunks({ ...platform, disk, owner, options: { packBytes: 65_536 } });
       for (const bytes of [1, 2].map((value) => new Uint8Array(65_536).fill(value)))
-        await called((done) => store.put(new Map([[nameOfPart(bytes, platform.hasher), bytes]]), done));
+        await called((done) => store.put(new Map([[nameOfChunk(bytes, platform.hasher), bytes]]), done));
       await called((done) => store.close(done));
       expect(readdirSync(join(data, 'checkpoints'))).toContain('index-0000000001');
       if (kind === 'plugin') await convertToRewriting(data, GROUP);

@@ -33,7 +33,7 @@ const TIMER_STEP_MS = 1_000;
  * still during that time, and a lease holder would wake up believing that its lease is valid. A wall clock that jumps ahead only ends a
  * lease early.
  */
-export class WakefulClock implements Clock {
+export class SleepAwareClock implements Clock {
   readonly #host: Pick<Host, 'Date' | 'performance' | 'setTimeout' | 'clearTimeout'>;
   #sleptMs = 0;
   #wallLeadMs = Number.POSITIVE_INFINITY;
@@ -95,7 +95,7 @@ export async function hostPlatform(
     }
   };
   return {
-    clock: new WakefulClock(host),
+    clock: new SleepAwareClock(host),
     random,
     logger: { ...silentLogger, warn },
     dial: dial ?? globalDialer(host),

@@ -1,12 +1,12 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
 import {
+  decodeScored,
+  encodeScored,
   type KvPlainCommand,
   type KvQuery,
   type KvResult,
   type KvScored,
   type KvStep,
-  kept,
-  scored,
 } from '@smalti/keyspace/wire';
 import type { Backend, FeedChange } from '../backend/state-view.ts';
 import { CALL_OPTIONS, type CallOptions, READ_OPTIONS, type ReadOptions } from '../calls/call-options.ts';
@@ -223,7 +223,7 @@ export class ReplicatedPriorityQueue<V> {
     const member = this.#at.member(key);
     const { result, at } = await this.#at.query({ op: 'zget', key: queue, members: [member] }, options);
     const found = scoredOf(result)[0] ?? null;
-    const held = found === null ? null : kept(found.score, found.value);
+    const held = found === null ? null : encodeScored(found.score, found.value);
     return { at: at.index, value: this.#read(found), unchanged: { key: queue, member, held } };
   }
 
@@ -279,7 +279,7 @@ export class ReplicatedPriorityQueue<V> {
   #event({ member, item }: FeedChange, place: Positioned): QueueEntryChange<V> {
     const key = member ?? '';
     if (item === null) return { type: 'delete', ...place, key: toText(key) };
-    return { type: 'set', ...place, entry: this.#entry(scored(key, item)) };
+    return { type: 'set', ...place, entry: this.#entry(decodeScored(key, item)) };
   }
 
   async #whole(

@@ -1,4 +1,4 @@
-import type { Manifest, PartName, SnapshotStore, StoreCallback } from '@smalti/core';
+import type { ChunkName, Manifest, SnapshotStore, StoreCallback } from '@smalti/core';
 import { ComplianceError, check, same } from '../suite/expect.ts';
 import type { Checkpoint } from './checkpoints.ts';
 import type { SnapshotStoreHarness } from './harness.ts';
@@ -22,12 +22,12 @@ export class Bench {
     return this.call((done) => store.close(done));
   }
 
-  get(store: SnapshotStore, name: PartName): Promise<Uint8Array | null> {
+  get(store: SnapshotStore, name: ChunkName): Promise<Uint8Array | null> {
     return this.call<Uint8Array | null>((done) => store.get(name, done));
   }
 
-  put(store: SnapshotStore, parts: ReadonlyMap<PartName, Uint8Array>): Promise<void> {
-    return this.call((done) => store.put(parts, done));
+  put(store: SnapshotStore, chunks: ReadonlyMap<ChunkName, Uint8Array>): Promise<void> {
+    return this.call((done) => store.put(chunks, done));
   }
 
   commit(store: SnapshotStore, manifest: Manifest): Promise<void> {
@@ -35,9 +35,9 @@ export class Bench {
   }
 
   /** Stores all chunks of a checkpoint, and commits the checkpoint. */
-  async keep(store: SnapshotStore, { manifest, parts }: Checkpoint): Promise<void> {
+  async keep(store: SnapshotStore, { manifest, chunks }: Checkpoint): Promise<void> {
     const lease = store.lease(null, Number.POSITIVE_INFINITY);
-    await this.put(store, parts);
+    await this.put(store, chunks);
     await this.commit(store, manifest);
     lease.release();
   }
@@ -51,10 +51,10 @@ export class Bench {
   }
 
   /** Asserts that a checkpoint is stored completely and unchanged. */
-  async expectWhole(store: SnapshotStore, { manifest, parts }: Checkpoint): Promise<void> {
+  async expectWhole(store: SnapshotStore, { manifest, chunks }: Checkpoint): Promise<void> {
     const shown = store.manifests().find(({ root }) => root === manifest.root);
     check(shown !== undefined, `the checkpoint at ${manifest.anchor.index} is missing`);
-    for (const [name, bytes] of parts) {
+    for (const [name, bytes] of chunks) {
       check(store.has(name), `part ${name} of the checkpoint at ${manifest.anchor.index} is missing`);
       const got = await this.get(store, name);
       check(got !== null, `part ${name} of the checkpoint at ${manifest.anchor.index} cannot be read`);

@@ -1,9 +1,9 @@
 import {
   CheckpointCutter,
+  type ChunkName,
   cursor,
   itemSource,
   type Manifest,
-  type PartName,
   type SnapshotItem,
   textCodec,
   toClusterId,
@@ -14,7 +14,7 @@ import { SimRandom, simHasher } from '@smalti/simulator';
 /** A checkpoint to be stored. */
 export interface Checkpoint {
   readonly manifest: Manifest;
-  readonly parts: ReadonlyMap<PartName, Uint8Array>;
+  readonly chunks: ReadonlyMap<ChunkName, Uint8Array>;
 }
 
 /** Builds a checkpoint of `count` items. The seed changes only one item, so different checkpoints share most of their chunks. */
@@ -40,8 +40,8 @@ export function checkpoint(index: number, seed = index, count = 150, term = 1): 
     sections: new Map([['machine', itemSource(items)]]),
     hasher: simHasher,
   });
-  const parts = new Map<PartName, Uint8Array>();
-  while (cutter.result === null) for (const { name, bytes } of cutter.step(4096)) parts.set(name, bytes);
+  const chunks = new Map<ChunkName, Uint8Array>();
+  while (cutter.result === null) for (const { name, bytes } of cutter.step(4096)) chunks.set(name, bytes);
   const { name, bytes } = cutter.result;
-  return { manifest: { anchor, root: name, format: 1, bytes, agreed: false }, parts };
+  return { manifest: { anchor, root: name, format: 1, bytes, agreed: false }, chunks };
 }

@@ -1,13 +1,13 @@
-import type { PartName, SnapshotStore } from '@smalti/core';
+import type { ChunkName, SnapshotStore } from '@smalti/core';
 import { check, same } from '../suite/expect.ts';
 import type { SnapshotStoreCase } from './case-list.ts';
 import { type Checkpoint, checkpoint } from './checkpoints.ts';
 
-const unknown = '00'.repeat(32) as PartName;
+const unknown = '00'.repeat(32) as ChunkName;
 
 /** Asserts that `getNow` returns every chunk of a checkpoint. */
-function expectReadable(store: SnapshotStore, { parts }: Checkpoint, when: string): void {
-  for (const [name, bytes] of parts) {
+function expectReadable(store: SnapshotStore, { chunks }: Checkpoint, when: string): void {
+  for (const [name, bytes] of chunks) {
     const got = store.getNow?.(name);
     check(got instanceof Uint8Array, `getNow returned no bytes for part ${name} ${when}`);
     check(Buffer.compare(got, bytes) === 0, `getNow returned wrong bytes for part ${name} ${when}`);
@@ -18,7 +18,7 @@ function expectReadable(store: SnapshotStore, { parts }: Checkpoint, when: strin
 export const getNowCases: readonly SnapshotStoreCase[] = [
   {
     id: 'get-now',
-    title: 'if it has getNow, returns parts synchronously, and null for others and after close',
+    title: 'if it has getNow, returns chunks synchronously, and null for others and after close',
     async run(bench) {
       const store = await bench.open();
       if (store.getNow === undefined) return;
@@ -38,7 +38,7 @@ export const getNowCases: readonly SnapshotStoreCase[] = [
       if (store.getNow === undefined) return;
       const first = checkpoint(1);
       await bench.keep(store, first);
-      const held = [...first.parts].map(([name, bytes]) => ({ name, bytes, got: store.getNow?.(name) }));
+      const held = [...first.chunks].map(([name, bytes]) => ({ name, bytes, got: store.getNow?.(name) }));
       await bench.keep(store, checkpoint(2));
       await bench.drop(store, first);
       await bench.collected();
@@ -48,7 +48,7 @@ export const getNowCases: readonly SnapshotStoreCase[] = [
   },
   {
     id: 'get-now-collection',
-    title: 'if it has getNow, finds the parts of a checkpoint during writes and garbage collection',
+    title: 'if it has getNow, finds the chunks of a checkpoint during writes and garbage collection',
     async run(bench) {
       const store = await bench.open();
       if (store.getNow === undefined) return;
@@ -66,14 +66,14 @@ export const getNowCases: readonly SnapshotStoreCase[] = [
   },
   {
     id: 'get-now-damage',
-    title: 'if it has getNow, returns null for a damaged part, which can then be put again',
+    title: 'if it has getNow, returns null for a damaged chunk, which can then be put again',
     requires: ['damage'],
     async run(bench) {
       const store = await bench.open();
       if (store.getNow === undefined) return;
       const kept = checkpoint(10);
       await bench.keep(store, kept);
-      for (const [name, bytes] of kept.parts) {
+      for (const [name, bytes] of kept.chunks) {
         await bench.harness.damage(bytes);
         check(store.getNow(name) === null, `getNow must return null for part ${name}, which is damaged`);
         same(store.has(name), false, '`has` of a part that getNow found damaged');

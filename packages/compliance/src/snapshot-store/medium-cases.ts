@@ -24,8 +24,8 @@ export const mediumCases: readonly SnapshotStoreCase[] = [
         bench.expectManifests(store, [{ ...second.manifest, agreed: true }]);
         await bench.expectWhole(store, second);
         await bench.collected();
-        for (const name of first.parts.keys())
-          same(store.has(name), second.parts.has(name), `\`has\` of ${name}`);
+        for (const name of first.chunks.keys())
+          same(store.has(name), second.chunks.has(name), `\`has\` of ${name}`);
       }
     },
   },
@@ -49,7 +49,7 @@ export const mediumCases: readonly SnapshotStoreCase[] = [
       let full: unknown = null;
       for (let i = 0; full === null && i < 200; i++) {
         try {
-          await bench.put(store, checkpoint(20, 1000 + i, 1000).parts);
+          await bench.put(store, checkpoint(20, 1000 + i, 1000).chunks);
         } catch (error) {
           full = error;
         }
@@ -78,8 +78,8 @@ export const mediumCases: readonly SnapshotStoreCase[] = [
       const kept = checkpoint(10);
       await bench.keep(store, kept);
       await bench.harness.breakDown();
-      const { parts } = checkpoint(20, 77);
-      await refused(bench.put(store, parts), 'STORAGE_FAILED', 'a put on a medium that fails');
+      const { chunks } = checkpoint(20, 77);
+      await refused(bench.put(store, chunks), 'STORAGE_FAILED', 'a put on a medium that fails');
       await refused(bench.commit(store, kept.manifest), 'STORAGE_FAILED', 'a commit after a failure');
       await refused(bench.put(store, new Map()), 'STORAGE_FAILED', 'a put after a failure');
       await bench.harness.crash(seed);
@@ -100,14 +100,14 @@ export const mediumCases: readonly SnapshotStoreCase[] = [
   },
   {
     id: 'damage',
-    title: 'detects a damaged part on read, reports it as missing, and accepts it again',
+    title: 'detects a damaged chunk on read, reports it as missing, and accepts it again',
     requires: ['damage'],
     async run(bench) {
       const store = await bench.open();
       const kept = checkpoint(10);
       await bench.keep(store, kept);
       const lease = store.lease(kept.manifest.root, Number.POSITIVE_INFINITY);
-      for (const [name, bytes] of kept.parts) {
+      for (const [name, bytes] of kept.chunks) {
         await bench.harness.damage(bytes);
         same(await bench.get(store, name), null, `part ${name}, which is damaged`);
         same(store.has(name), false, '`has` of a part that was found damaged');
@@ -163,9 +163,9 @@ async function crashRun(bench: Bench, seed: number): Promise<void> {
     for (let i = random.below(5); i >= 0; i--, index++) {
       const next = checkpoint(index, random.below(1000), 40);
       known.set(index, next);
-      for (const part of halves(next.parts)) {
+      for (const chunk of halves(next.chunks)) {
         watch(
-          (done) => store.put(part, done),
+          (done) => store.put(chunk, done),
           () => {},
         );
       }

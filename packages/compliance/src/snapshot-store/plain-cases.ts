@@ -1,23 +1,23 @@
-import { checkDescriptor, nameOfPart, type PartName } from '@smalti/core';
+import { type ChunkName, checkDescriptor, nameOfChunk } from '@smalti/core';
 import { simHasher } from '@smalti/simulator';
 import { check, refused, same } from '../suite/expect.ts';
 import type { SnapshotStoreCase } from './case-list.ts';
 import { checkpoint } from './checkpoints.ts';
 
-const unknown = '00'.repeat(32) as PartName;
+const unknown = '00'.repeat(32) as ChunkName;
 
 /** Cases for storing and retaining chunks and manifests. */
 export const plainCases: readonly SnapshotStoreCase[] = [
   {
     id: 'put-get',
-    title: 'returns the parts that were put, and null for others',
+    title: 'returns the chunks that were put, and null for others',
     async run(bench) {
       const store = await bench.open();
       checkDescriptor(store.descriptor, 'snapshot-store');
-      const { parts } = checkpoint(1);
+      const { chunks } = checkpoint(1);
       await bench.put(store, new Map());
-      await bench.put(store, parts);
-      for (const [name, bytes] of parts) {
+      await bench.put(store, chunks);
+      for (const [name, bytes] of chunks) {
         check(store.has(name), `part ${name} was put, but \`has\` is false`);
         same([...((await bench.get(store, name)) ?? [])], [...bytes], `part ${name}`);
       }
@@ -26,13 +26,14 @@ export const plainCases: readonly SnapshotStoreCase[] = [
   },
   {
     id: 'put-misnamed',
-    title: 'rejects parts whose name is not the hash of their bytes, and stores nothing',
+    title: 'rejects chunks whose name is not the hash of their bytes, and stores nothing',
     async run(bench) {
       const store = await bench.open();
-      const [good] = checkpoint(1).parts;
-      const parts = new Map([good as [PartName, Uint8Array], [unknown, new Uint8Array(20)]]);
-      await refused(bench.put(store, parts), 'STORAGE_CORRUPT', 'a put under a wrong name');
-      for (const name of parts.keys()) same(store.has(name), false, 'a part that was put under a wrong name');
+      const [good] = checkpoint(1).chunks;
+      const chunks = new Map([good as [ChunkName, Uint8Array], [unknown, new Uint8Array(20)]]);
+      await refused(bench.put(store, chunks), 'STORAGE_CORRUPT', 'a put under a wrong name');
+      for (const name of chunks.keys())
+        same(store.has(name), false, 'a part that was put under a wrong name');
     },
   },
   {
@@ -40,29 +41,29 @@ export const plainCases: readonly SnapshotStoreCase[] = [
     title: 'keeps the bytes that were put, even if the caller reuses its buffer afterwards',
     async run(bench) {
       const store = await bench.open();
-      const { parts } = checkpoint(1);
-      const memory = new Uint8Array(Math.max(...[...parts.values()].map(({ length }) => length)));
-      for (const [name, bytes] of parts) {
+      const { chunks } = checkpoint(1);
+      const memory = new Uint8Array(Math.max(...[...chunks.values()].map(({ length }) => length)));
+      for (const [name, bytes] of chunks) {
         memory.set(bytes);
         await bench.put(store, new Map([[name, memory.subarray(0, bytes.length)]]));
       }
-      for (const [name, bytes] of parts) {
+      for (const [name, bytes] of chunks) {
         same([...((await bench.get(store, name)) ?? [])], [...bytes], `part ${name}`);
       }
     },
   },
   {
     id: 'put-overlapping',
-    title: 'accepts the same parts from concurrent callers, and again later',
+    title: 'accepts the same chunks from concurrent callers, and again later',
     async run(bench) {
       const store = await bench.open();
-      const { manifest, parts } = checkpoint(1);
-      const all = [...parts];
+      const { manifest, chunks } = checkpoint(1);
+      const all = [...chunks];
       const puts = [all, all.slice(10), all.slice(0, 20), all].map((some) => bench.put(store, new Map(some)));
       await Promise.all(puts);
-      await bench.put(store, parts);
+      await bench.put(store, chunks);
       await bench.commit(store, manifest);
-      await bench.expectWhole(store, { manifest, parts });
+      await bench.expectWhole(store, { manifest, chunks });
     },
   },
   {
@@ -85,23 +86,23 @@ export const plainCases: readonly SnapshotStoreCase[] = [
   },
   {
     id: 'commit-whole',
-    title: 'rejects a checkpoint with a missing part, and accepts it once the part is put',
+    title: 'rejects a checkpoint with a missing chunk, and accepts it once the chunk is put',
     async run(bench) {
-      const { manifest, parts } = checkpoint(1);
-      for (const missing of parts.keys()) {
+      const { manifest, chunks } = checkpoint(1);
+      for (const missing of chunks.keys()) {
         const store = await bench.open();
         const lease = store.lease(null, Number.POSITIVE_INFINITY);
         if (!store.has(missing)) {
-          await bench.put(store, new Map([...parts].filter(([name]) => name !== missing)));
+          await bench.put(store, new Map([...chunks].filter(([name]) => name !== missing)));
           const error = await refused(bench.commit(store, manifest), 'STORAGE_RANGE', 'a commit of a part');
           same(error.details.part, missing, 'the part that is missing');
           bench.expectManifests(store, []);
-          await bench.put(store, parts);
+          await bench.put(store, chunks);
           await bench.commit(store, manifest);
-          await bench.expectWhole(store, { manifest, parts });
+          await bench.expectWhole(store, { manifest, chunks });
         }
         lease.release();
-        await bench.drop(store, { manifest, parts });
+        await bench.drop(store, { manifest, chunks });
         await bench.collected();
         check(!store.has(missing), `part ${missing} was not collected`);
         await bench.close(store);
@@ -110,7 +111,7 @@ export const plainCases: readonly SnapshotStoreCase[] = [
   },
   {
     id: 'drop',
-    title: 'forgets a dropped checkpoint, and later collects its unreferenced parts',
+    title: 'forgets a dropped checkpoint, and later collects its unreferenced chunks',
     async run(bench) {
       const store = await bench.open();
       const [first, second] = [checkpoint(10), checkpoint(20)];
@@ -120,10 +121,10 @@ export const plainCases: readonly SnapshotStoreCase[] = [
       await bench.drop(store, first);
       bench.expectManifests(store, [second.manifest]);
       await bench.collected();
-      for (const name of first.parts.keys()) {
+      for (const name of first.chunks.keys()) {
         same(
           store.has(name),
-          second.parts.has(name),
+          second.chunks.has(name),
           `\`has\` of ${name}, which only a dropped checkpoint has`,
         );
       }
@@ -132,7 +133,7 @@ export const plainCases: readonly SnapshotStoreCase[] = [
   },
   {
     id: 'lease',
-    title: 'keeps the parts under a leased root until the lease is released or expires',
+    title: 'keeps the chunks under a leased root until the lease is released or expires',
     async run(bench) {
       const store = await bench.open();
       for (const how of ['release', 'end'] as const) {
@@ -143,13 +144,13 @@ export const plainCases: readonly SnapshotStoreCase[] = [
         lease.renew(bench.harness.now() + 400_000);
         await bench.drop(store, kept);
         await bench.collected();
-        for (const name of kept.parts.keys())
+        for (const name of kept.chunks.keys())
           check(store.has(name), `part ${name} was collected despite a lease`);
         if (how === 'release') lease.release();
         else await bench.harness.wait(400_000);
         lease.renew(bench.harness.now() + 400_000);
         await bench.collected();
-        for (const name of kept.parts.keys())
+        for (const name of kept.chunks.keys())
           check(!store.has(name), `part ${name} was not collected after its lease ended`);
         lease.release();
       }
@@ -158,23 +159,23 @@ export const plainCases: readonly SnapshotStoreCase[] = [
   {
     id: 'lease-of-puts',
     title:
-      'keeps parts that are put during a lease without a root, including existing parts that are put again',
+      'keeps chunks that are put during a lease without a root, including existing chunks that are put again',
     async run(bench) {
       const store = await bench.open();
-      const { manifest, parts } = checkpoint(10);
-      await bench.keep(store, { manifest, parts });
+      const { manifest, chunks } = checkpoint(10);
+      await bench.keep(store, { manifest, chunks });
       const lease = store.lease(null, bench.harness.now() + 600_000);
-      await bench.drop(store, { manifest, parts });
-      const { manifest: next, parts: all } = checkpoint(20);
-      for (const part of all) {
-        await bench.put(store, new Map([part]));
+      await bench.drop(store, { manifest, chunks });
+      const { manifest: next, chunks: all } = checkpoint(20);
+      for (const chunk of all) {
+        await bench.put(store, new Map([chunk]));
         await bench.harness.wait(1000);
       }
       await bench.collected();
       await bench.commit(store, next);
       lease.release();
       await bench.collected();
-      await bench.expectWhole(store, { manifest: next, parts: all });
+      await bench.expectWhole(store, { manifest: next, chunks: all });
     },
   },
   {
@@ -182,15 +183,15 @@ export const plainCases: readonly SnapshotStoreCase[] = [
     title: 'fails with STORAGE_CLOSED after close, and completes operations in flight',
     async run(bench) {
       const store = await bench.open();
-      const { manifest, parts } = checkpoint(1);
-      const underWay = Promise.all([bench.put(store, parts), bench.commit(store, manifest)]);
+      const { manifest, chunks } = checkpoint(1);
+      const underWay = Promise.all([bench.put(store, chunks), bench.commit(store, manifest)]);
       await Promise.all([underWay, bench.close(store)]);
-      const [name] = parts.keys();
-      await refused(bench.get(store, name as PartName), 'STORAGE_CLOSED', 'a get after close');
-      await refused(bench.put(store, parts), 'STORAGE_CLOSED', 'a put after close');
+      const [name] = chunks.keys();
+      await refused(bench.get(store, name as ChunkName), 'STORAGE_CLOSED', 'a get after close');
+      await refused(bench.put(store, chunks), 'STORAGE_CLOSED', 'a put after close');
       await refused(bench.commit(store, manifest), 'STORAGE_CLOSED', 'a commit after close');
       store.lease(null, 1).release();
-      store.has(name as PartName);
+      store.has(name as ChunkName);
       store.manifests();
     },
   },
@@ -200,11 +201,11 @@ export const plainCases: readonly SnapshotStoreCase[] = [
     async run(bench) {
       const store = await bench.open();
       const bytes = Uint8Array.of(3, 1, 2, 3);
-      const name = nameOfPart(bytes, simHasher);
-      const parts = new Map([[name, bytes]]);
+      const name = nameOfChunk(bytes, simHasher);
+      const chunks = new Map([[name, bytes]]);
       const lease = store.lease(null, Number.POSITIVE_INFINITY);
-      const put = bench.put(store, parts);
-      parts.clear();
+      const put = bench.put(store, chunks);
+      chunks.clear();
       await put;
       bytes.fill(9);
       (await bench.get(store, name))?.fill(7);

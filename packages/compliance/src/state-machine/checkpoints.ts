@@ -2,10 +2,10 @@ import {
   CheckpointCutter,
   type CheckpointView,
   CheckpointViews,
+  type ChunkName,
   cursor,
   type ItemSource,
   type Manifest,
-  type PartName,
   StateSection,
   type StoredCheckpoint,
   toClusterId,
@@ -29,14 +29,14 @@ export class Checkpoints {
   readonly views: CheckpointViews;
   /** While this is true, no chunk can be read. */
   isUnreadable = false;
-  readonly #parts = new Map<PartName, Uint8Array>();
+  readonly #chunks = new Map<ChunkName, Uint8Array>();
   readonly #opened: CheckpointView[] = [];
   readonly #manifests: Manifest[] = [];
 
   constructor(cacheBytes: number) {
     const store = {
-      getNow: (name: PartName) => (this.isUnreadable ? null : (this.#parts.get(name) ?? null)),
-      lease: (root: PartName | null) => ({ root, renew() {}, release() {} }),
+      getNow: (name: ChunkName) => (this.isUnreadable ? null : (this.#chunks.get(name) ?? null)),
+      lease: (root: ChunkName | null) => ({ root, renew() {}, release() {} }),
       manifests: () => this.#manifests,
     };
     this.views = new CheckpointViews({ store, hasher: simHasher, cacheBytes });
@@ -52,7 +52,7 @@ export class Checkpoints {
     const sections = new Map([[StateSection.machine, source]]);
     const cutter = new CheckpointCutter({ header: HEADER, sections, hasher: simHasher });
     while (cutter.result === null)
-      for (const { name, bytes } of cutter.step(4096)) this.#parts.set(name, bytes);
+      for (const { name, bytes } of cutter.step(4096)) this.#chunks.set(name, bytes);
     const { name: root, bytes } = cutter.result;
     if (!isPrivate) this.#manifests.push({ anchor: HEADER.anchor, root, format: 1, bytes, agreed: true });
     return cutter.result;

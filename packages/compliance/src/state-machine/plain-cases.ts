@@ -8,13 +8,13 @@ import {
   versionsOf,
 } from '@smalti/core';
 import { SimRandom } from '@smalti/simulator';
-import { damaged, readsOrThrows, refusesChance, roundTrips } from '../suite/codec-checks.ts';
+import { damaged, readsOrThrows, rejectsRandomBytes, roundTrips } from '../suite/codec-checks.ts';
 import { check, same } from '../suite/expect.ts';
 import type { MachineCase } from './case-list.ts';
-import { elsewhere } from './elsewhere.ts';
 import { historyOf } from './history.ts';
 import { Replica } from './replica.ts';
 import { scramble } from './scramble.ts';
+import { withShiftedClocks } from './shifted-clocks.ts';
 
 const LENGTH = 200;
 
@@ -69,7 +69,7 @@ export const plainCases: readonly MachineCase[] = [
       const here = new Replica(factory);
       const outcomes = here.run(steps);
       const seen = here.render(seed);
-      elsewhere(() => {
+      withShiftedClocks(() => {
         const there = new Replica(factory);
         for (const [i, outcome] of there.run(steps).entries()) {
           same(outcome, outcomes[i], `the outcome of entry ${i + 1} on another replica`);
@@ -255,7 +255,7 @@ export const plainCases: readonly MachineCase[] = [
         const query = queries.encode(factory.query(random));
         for (const worse of damaged(query, random)) readsOrThrows(queries, worse);
       }
-      refusesChance(commands, random);
+      rejectsRandomBytes(commands, random);
     },
   },
   {

@@ -1,6 +1,6 @@
 import type { Codec } from '@smalti/core';
 import { SimRandom } from '@smalti/simulator';
-import { damaged, readsOrThrows, refusesChance, roundTrips } from '../suite/codec-checks.ts';
+import { damaged, readsOrThrows, rejectsRandomBytes, roundTrips } from '../suite/codec-checks.ts';
 import { check, same } from '../suite/expect.ts';
 import type { SyncBench } from './bench.ts';
 import type { SyncCase } from './case-list.ts';
@@ -71,7 +71,7 @@ export const messageCases: readonly SyncCase[] = [
         for (const worse of damaged(bytes, random)) readsOrThrows(codec, worse);
       }
       const codec = strategy.messages(strategy.wireVersions.max) as Codec<unknown>;
-      refusesChance(codec, random);
+      rejectsRandomBytes(codec, random);
     },
   },
 ];

@@ -6,16 +6,16 @@ const free = new WeakSet<Uint8Array>();
 
 /**
  * Allocates an array for a large message, with headroom in front of it. Lower layers can then prepend their headers without copying the
- * message: see {@link behind}.
+ * message: see {@link prependHeader}.
  */
-export function roomyBytes(length: number): Uint8Array {
+export function allocateWithHeadroom(length: number): Uint8Array {
   const bytes = new Uint8Array(HEAD_ROOM_BYTES + length).subarray(HEAD_ROOM_BYTES);
   free.add(bytes);
   return bytes;
 }
 
-/** Returns true if `bytes` has enough unused headroom that {@link behind} can prepend a header without copying. */
-export function hasRoom(head: number, bytes: Uint8Array): boolean {
+/** Returns true if `bytes` has enough unused headroom that {@link prependHeader} can prepend a header without copying. */
+export function hasHeadroom(head: number, bytes: Uint8Array): boolean {
   return bytes.byteOffset >= head && free.has(bytes);
 }
 
@@ -23,9 +23,9 @@ export function hasRoom(head: number, bytes: Uint8Array): boolean {
  * Returns `head` followed by `bytes` in one array. If `bytes` has headroom, the result uses that headroom and shares memory with
  * `bytes`, whose contents do not change. Headroom is used only once, so a second call with the same array makes a copy.
  */
-export function behind(head: Uint8Array, bytes: Uint8Array): Uint8Array {
+export function prependHeader(head: Uint8Array, bytes: Uint8Array): Uint8Array {
   const length = head.length + bytes.length;
-  const isFree = hasRoom(head.length, bytes) && free.delete(bytes);
+  const isFree = hasHeadroom(head.length, bytes) && free.delete(bytes);
   const whole = isFree
     ? new Uint8Array(bytes.buffer, bytes.byteOffset - head.length, length)
     : new Uint8Array(length);

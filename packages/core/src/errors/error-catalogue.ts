@@ -1,7 +1,7 @@
 import type { ErrorCode } from './smalti-error.ts';
 
 /** The description of an error code, from which the error reference is generated. */
-export interface ErrorWords {
+export interface ErrorDescription {
   /** The topic under which the reference lists the code. */
   readonly about:
     | 'calls'
@@ -19,7 +19,7 @@ export interface ErrorWords {
 const UNUSED = 'No release raises this code. It remains for programs that refer to it.';
 
 /** What each error code means, and what to do about it. */
-export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorWords>> = {
+export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorDescription>> = {
   NO_COMMANDS: {
     about: 'calls',
     meaning: '`executeMany` or `feedMany` was called without a command.',

@@ -1,1 +1,8 @@
-export { ERROR_CATALOGUE, type ErrorWords } from './error-catalogue.ts';
+export { ERROR_CATALOGUE, type ErrorDescription } from './error-catalogue.ts';
+
+// Former names, which earlier releases exported.
+
+export type {
+  /** @deprecated Use `ErrorDescription`. */
+  ErrorDescription as ErrorWords,
+} from './error-catalogue.ts';

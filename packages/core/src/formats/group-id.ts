@@ -4,7 +4,7 @@ import type { Hasher } from '../ports/hasher.ts';
 import type { GroupId, NetworkId } from '../vocabulary/ids.ts';
 
 /** The inputs of a group id. Storage, timeouts and batch sizes do not affect it. */
-export interface GroupIngredients {
+export interface GroupIdInputs {
   readonly network: NetworkId;
   /** The group key at bootstrap. The key cannot be recovered from the id. */
   readonly key: Uint8Array;
@@ -17,7 +17,7 @@ export interface GroupIngredients {
 }
 
 /** Derives the id of a group. Equal inputs give equal ids, and changing any input changes the id. */
-export function deriveGroupId(hasher: Hasher, ingredients: GroupIngredients): GroupId {
+export function deriveGroupId(hasher: Hasher, ingredients: GroupIdInputs): GroupId {
   const writer = new ByteWriter(256);
   writer.text('smalti group 1').text(ingredients.network).text(ingredients.machine);
   for (const list of [ingredients.strategies ?? [], ingredients.validators ?? []]) {

@@ -1,9 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { decodePart } from '../../src/building-blocks/checkpoint/part-codec.ts';
+import { decodeChunk } from '../../src/building-blocks/checkpoint/chunk-codec.ts';
 import {
   CheckpointCutter,
-  DamagedPart,
+  type ChunkName,
+  ChunkPlan,
+  DamagedChunk,
   DEFAULT_CHECKPOINT_FORMAT,
   DecodeError,
   decodeFormat,
@@ -12,19 +14,18 @@ import {
   encodeRoot,
   itemSource,
   MAX_ROOT_BYTES,
-  nameOfPart,
-  type PartName,
-  PartPlan,
+  nameOfChunk,
   reach,
   type SnapshotItem,
   textCodec,
-  toPartName,
+  toChunkName,
   verifyCheckpoint,
   walkTree,
 } from '../../src/index.ts';
 import { nodeHasher } from '../node-hasher.ts';
 import {
   bytesOf,
+  type Chunks,
   cutAll,
   cutTree,
   drive,
@@ -32,7 +33,6 @@ import {
   header,
   item,
   noise,
-  type Parts,
   SMALL,
   show,
 } from './parties.ts';
@@ -40,8 +40,13 @@ import {
 const items = Array.from({ length: 3000 }, (_, i) => item(i));
 const sessions = [{ key: textCodec.encode('c1'), value: noise(9000, 4) }];
 
-function fetchAll(root: PartName, from: Parts, have: Parts, whole: (name: PartName) => boolean): PartPlan {
-  const plan = new PartPlan({ root, hasher: nodeHasher, whole });
+function fetchAll(
+  root: ChunkName,
+  from: Chunks,
+  have: Chunks,
+  whole: (name: ChunkName) => boolean,
+): ChunkPlan {
+  const plan = new ChunkPlan({ root, hasher: nodeHasher, whole });
   while (!plan.done) {
     // Replies arrive in a different order from the requests.
     for (const name of [...plan.take(7)].reverse()) {
@@ -53,8 +58,8 @@ function fetchAll(root: PartName, from: Parts, have: Parts, whole: (name: PartNa
   return plan;
 }
 
-function reached(root: PartName, parts: Parts): { names: PartName[]; read: number } {
-  const names: PartName[] = [];
+function reached(root: ChunkName, chunks: Chunks): { names: ChunkName[]; read: number } {
+  const names: ChunkName[] = [];
   let read = 0;
   const search = reach(root, nodeHasher, () => false);
   for (let step = search.next(); step.done !== true; ) {
@@ -63,14 +68,14 @@ function reached(root: PartName, parts: Parts): { names: PartName[]; read: numbe
       step = search.next();
     } else {
       read += step.value.get.length;
-      step = search.next(step.value.get.map((name) => parts.get(name) ?? null));
+      step = search.next(step.value.get.map((name) => chunks.get(name) ?? null));
     }
   }
   return { names, read };
 }
 
 describe('a walk over split items', () => {
-  it('requests parts in batches and yields few large items at once, whatever their lengths', () => {
+  it('requests chunks in batches and yields few large items at once, whatever their lengths', () => {
     const lengths = fc.array(fc.oneof(fc.nat(300), fc.integer({ min: 4_000, max: 400_000 })), {
       maxLength: 80,
     });
@@ -94,7 +99,7 @@ describe('a walk over split items', () => {
           } else {
             gets += 1;
             expect(step.value.get.length).toBeLessThanOrEqual(64);
-            step = walk.next(step.value.get.map((name) => cut.parts.get(name) ?? null));
+            step = walk.next(step.value.get.map((name) => cut.chunks.get(name) ?? null));
           }
         }
         expect(show(seen)).toEqual(show(given));
@@ -148,7 +153,7 @@ describe('a checkpoint', () => {
     expect(Math.max(...asked)).toBe(1);
   });
 
-  it('yields no more parts once it is finished', () => {
+  it('yields no more chunks once it is finished', () => {
     const sections = new Map([['machine', itemSource(items.slice(0, 3))]]);
     const cutter = new CheckpointCutter({ header: header(), sections, hasher: nodeHasher });
     expect(cutter.step(1e9)).toHaveLength(2);
@@ -158,52 +163,52 @@ describe('a checkpoint', () => {
   });
 
   it('yields children before parents, and the root last', () => {
-    const { checkpoint, parts, order } = cutAll({ machine: items, sessions });
+    const { checkpoint, chunks, order } = cutAll({ machine: items, sessions });
     expect(order.at(-1)).toBe(checkpoint.name);
     // A missing chunk is listed, but not traversed.
     expect(reached(checkpoint.name, new Map())).toEqual({ names: [checkpoint.name], read: 1 });
-    const { names } = reached(checkpoint.name, parts);
-    expect(new Set(names)).toEqual(new Set(parts.keys()));
+    const { names } = reached(checkpoint.name, chunks);
+    expect(new Set(names)).toEqual(new Set(chunks.keys()));
     const place = new Map(order.map((name, i) => [name, i]));
-    for (const [name, bytes] of parts) {
-      const part = decodePart(bytes);
-      if (part.kind !== 'inner') continue;
-      for (const child of part.children) {
+    for (const [name, bytes] of chunks) {
+      const chunk = decodeChunk(bytes);
+      if (chunk.kind !== 'inner') continue;
+      for (const child of chunk.children) {
         expect(place.get(child.name)).toBeLessThan(place.get(name) as number);
       }
     }
-    expect(checkpoint.bytes).toBe(bytesOf(parts));
+    expect(checkpoint.bytes).toBe(bytesOf(chunks));
   });
 
-  it('passes verification, or names the part that fails it', () => {
-    const { checkpoint, parts } = cutAll({ machine: items.slice(0, 700), sessions });
+  it('passes verification, or names the chunk that fails it', () => {
+    const { checkpoint, chunks } = cutAll({ machine: items.slice(0, 700), sessions });
     const { result, items: all } = drive(
       verifyCheckpoint(checkpoint.name, nodeHasher),
-      (name) => parts.get(name) ?? null,
+      (name) => chunks.get(name) ?? null,
     );
     expect(result).toEqual(checkpoint.root);
     expect(show(all)).toEqual(show([...items.slice(0, 700), ...sessions]));
-    for (const damaged of parts.keys()) {
-      for (const bytes of [null, new Uint8Array(3), parts.get(checkpoint.name) as Uint8Array]) {
-        if (bytes === parts.get(damaged)) continue;
+    for (const damaged of chunks.keys()) {
+      for (const bytes of [null, new Uint8Array(3), chunks.get(checkpoint.name) as Uint8Array]) {
+        if (bytes === chunks.get(damaged)) continue;
         const walk = verifyCheckpoint(checkpoint.name, nodeHasher);
         let error: unknown = null;
         try {
-          drive(walk, (name) => (name === damaged ? bytes : (parts.get(name) ?? null)));
+          drive(walk, (name) => (name === damaged ? bytes : (chunks.get(name) ?? null)));
         } catch (caught) {
           error = caught;
         }
-        expect(error).toBeInstanceOf(DamagedPart);
-        expect((error as DamagedPart).part).toBe(damaged);
+        expect(error).toBeInstanceOf(DamagedChunk);
+        expect((error as DamagedChunk).part).toBe(damaged);
       }
     }
   });
 
   it('is rejected if its totals or chunk boundaries are wrong', () => {
-    const { checkpoint, parts } = cutAll({ machine: items });
+    const { checkpoint, chunks } = cutAll({ machine: items });
     const [section] = checkpoint.root.sections;
     if (section === undefined) throw new Error('no section');
-    const get = (name: PartName): Uint8Array | null => parts.get(name) ?? null;
+    const get = (name: ChunkName): Uint8Array | null => chunks.get(name) ?? null;
     for (const wrong of [{ items: section.items + 1 }, { bytes: section.bytes - 1 }]) {
       expect(() => drive(walkTree({ ...section, ...wrong }, FORMAT, nodeHasher), get)).toThrow(
         /its parent lists/,
@@ -212,9 +217,9 @@ describe('a checkpoint', () => {
     // Chunk the same items with size limits that differ from the limits declared in the checkpoint's root.
     const other = cutAll({ machine: items }, { ...FORMAT, targetBytes: 3000 });
     const lie = encodeRoot({ ...other.checkpoint.root, format: FORMAT });
-    const name = toPartName(Buffer.from(nodeHasher.sha256(lie)).toString('hex'));
-    other.parts.set(name, lie);
-    expect(() => drive(verifyCheckpoint(name, nodeHasher), (each) => other.parts.get(each) ?? null)).toThrow(
+    const name = toChunkName(Buffer.from(nodeHasher.sha256(lie)).toString('hex'));
+    other.chunks.set(name, lie);
+    expect(() => drive(verifyCheckpoint(name, nodeHasher), (each) => other.chunks.get(each) ?? null)).toThrow(
       /wrong chunk boundaries/,
     );
   });
@@ -224,62 +229,62 @@ describe('a checkpoint', () => {
     // Each item fills a leaf to its last byte.
     const filling = Array.from({ length: 100 }, (_, i) => item(i, 0, 4_092));
     for (const machine of [items, long, filling]) {
-      const { checkpoint, parts } = cutAll({ machine, sessions });
-      const { names, read } = reached(checkpoint.name, parts);
-      expect(new Set(names)).toEqual(new Set(parts.keys()));
-      expect(read).toBeLessThan(parts.size / 10);
+      const { checkpoint, chunks } = cutAll({ machine, sessions });
+      const { names, read } = reached(checkpoint.name, chunks);
+      expect(new Set(names)).toEqual(new Set(chunks.keys()));
+      expect(read).toBeLessThan(chunks.size / 10);
     }
   });
 });
 
-describe('a part plan', () => {
+describe('a chunk plan', () => {
   const old = cutAll({ machine: items, sessions });
   const next = cutAll({ machine: items.with(1500, item(1500, 1)).toSpliced(100, 1), sessions });
 
   it('takes exactly what is missing', () => {
-    const have: Parts = new Map();
-    const all = fetchAll(old.checkpoint.name, old.parts, have, () => false);
-    expect(new Set(have.keys())).toEqual(new Set(old.parts.keys()));
-    expect(all.bytes).toEqual({ total: bytesOf(old.parts), added: bytesOf(old.parts), reused: 0 });
+    const have: Chunks = new Map();
+    const all = fetchAll(old.checkpoint.name, old.chunks, have, () => false);
+    expect(new Set(have.keys())).toEqual(new Set(old.chunks.keys()));
+    expect(all.bytes).toEqual({ total: bytesOf(old.chunks), added: bytesOf(old.chunks), reused: 0 });
 
-    const fetched: Parts = new Map();
-    const plan = fetchAll(next.checkpoint.name, next.parts, fetched, (name) => old.parts.has(name));
-    const missing = [...next.parts.keys()].filter((name) => !old.parts.has(name));
+    const fetched: Chunks = new Map();
+    const plan = fetchAll(next.checkpoint.name, next.chunks, fetched, (name) => old.chunks.has(name));
+    const missing = [...next.chunks.keys()].filter((name) => !old.chunks.has(name));
     expect(new Set(fetched.keys())).toEqual(new Set(missing));
     expect(plan.bytes.added + plan.bytes.reused).toBe(plan.bytes.total);
     expect(bytesOf(fetched)).toBeLessThan(plan.bytes.total / 5);
   });
 
-  it('takes missing parts in read order, whatever order they arrive in', () => {
-    const plan = new PartPlan({ root: old.checkpoint.name, hasher: nodeHasher, whole: () => false });
-    const read: PartName[] = [];
+  it('takes missing chunks in read order, whatever order they arrive in', () => {
+    const plan = new ChunkPlan({ root: old.checkpoint.name, hasher: nodeHasher, whole: () => false });
+    const read: ChunkName[] = [];
     for (let [name] = plan.take(1); name !== undefined; [name] = plan.take(1)) {
       read.push(name);
-      plan.add(name, old.parts.get(name) as Uint8Array);
+      plan.add(name, old.chunks.get(name) as Uint8Array);
     }
-    const other = new PartPlan({ root: old.checkpoint.name, hasher: nodeHasher, whole: () => false });
+    const other = new ChunkPlan({ root: old.checkpoint.name, hasher: nodeHasher, whole: () => false });
     while (!other.done) {
       const names = other.take(7);
       const places = names.map((name) => read.indexOf(name));
       expect(places).toEqual([...places].sort((a, b) => a - b));
-      const [first, ...more] = names as [PartName, ...PartName[]];
-      for (const name of more.reverse()) other.add(name, old.parts.get(name) as Uint8Array);
+      const [first, ...more] = names as [ChunkName, ...ChunkName[]];
+      for (const name of more.reverse()) other.add(name, old.chunks.get(name) as Uint8Array);
       other.giveBack(first);
       expect(other.take(1)).toEqual([first]);
-      other.add(first, old.parts.get(first) as Uint8Array);
+      other.add(first, old.chunks.get(first) as Uint8Array);
     }
   });
 
-  it('gives the exact size of each part it takes, except for nodes with children', () => {
+  it('gives the exact size of each chunk it takes, except for nodes with children', () => {
     const long = [item(1, 0, 1_000), item(2, 0, 2_000), item(3, 0, 90_000)];
-    const { checkpoint, parts } = cutAll({ machine: long }, SMALL);
-    const plan = new PartPlan({ root: checkpoint.name, hasher: nodeHasher, whole: () => false });
+    const { checkpoint, chunks } = cutAll({ machine: long }, SMALL);
+    const plan = new ChunkPlan({ root: checkpoint.name, hasher: nodeHasher, whole: () => false });
     const kinds: string[] = [];
     for (let [name] = plan.take(1); name !== undefined; [name] = plan.take(1)) {
-      const bytes = parts.get(name) as Uint8Array;
-      const part = decodePart(bytes);
-      const { kind } = part;
-      const isNode = part.kind === 'inner' || (part.kind === 'leaf' && part.splits.length > 0);
+      const bytes = chunks.get(name) as Uint8Array;
+      const chunk = decodeChunk(bytes);
+      const { kind } = chunk;
+      const isNode = chunk.kind === 'inner' || (chunk.kind === 'leaf' && chunk.splits.length > 0);
       if (kind !== 'root') {
         expect(plan.likelyBytes(name)).toBe(isNode ? SMALL.targetBytes : bytes.length);
         expect(plan.mayNameOthers(name)).toBe(isNode || kind === 'segments');
@@ -296,9 +301,9 @@ describe('a part plan', () => {
     fc.assert(
       fc.property(subset, subset, (a, b) => {
         const [from, to] = [cutAll({ machine: a }, SMALL), cutAll({ machine: b }, SMALL)];
-        const fetched: Parts = new Map();
-        fetchAll(to.checkpoint.name, to.parts, fetched, (name) => from.parts.has(name));
-        const missing = [...to.parts.keys()].filter((name) => !from.parts.has(name));
+        const fetched: Chunks = new Map();
+        fetchAll(to.checkpoint.name, to.chunks, fetched, (name) => from.chunks.has(name));
+        const missing = [...to.chunks.keys()].filter((name) => !from.chunks.has(name));
         // The root is always requested: its children may all be stored already, but only the root lists them.
         expect(new Set(fetched.keys())).toEqual(new Set([to.checkpoint.name, ...missing]));
       }),
@@ -306,12 +311,12 @@ describe('a part plan', () => {
     );
   });
 
-  it('rejects invalid or unrequested parts, and retakes those given back', () => {
-    const plan = new PartPlan({ root: old.checkpoint.name, hasher: nodeHasher, whole: () => false });
-    const get = (name: PartName): Uint8Array => old.parts.get(name) as Uint8Array;
-    const [root] = plan.take(10) as [PartName];
+  it('rejects invalid or unrequested chunks, and retakes those given back', () => {
+    const plan = new ChunkPlan({ root: old.checkpoint.name, hasher: nodeHasher, whole: () => false });
+    const get = (name: ChunkName): Uint8Array => old.chunks.get(name) as Uint8Array;
+    const [root] = plan.take(10) as [ChunkName];
     expect(plan.take(10)).toEqual([]);
-    expect(() => plan.add(root, new Uint8Array(9))).toThrow(DamagedPart);
+    expect(() => plan.add(root, new Uint8Array(9))).toThrow(DamagedChunk);
     plan.giveBack(root);
     expect(plan.take(10)).toEqual([root]);
     expect(plan.add(root, get(root))).toBe(true);
@@ -319,9 +324,9 @@ describe('a part plan', () => {
     const tops = plan.take(10);
     expect(tops.length).toBe(2);
     expect(plan.underWay).toBe(2);
-    const [top, other] = tops as [PartName, PartName];
-    expect(() => plan.add(top, get(other))).toThrow(DamagedPart);
-    expect(plan.add(toPartName('00'.repeat(32)), get(top))).toBe(false);
+    const [top, other] = tops as [ChunkName, ChunkName];
+    expect(() => plan.add(top, get(other))).toThrow(DamagedChunk);
+    expect(plan.add(toChunkName('00'.repeat(32)), get(top))).toBe(false);
     plan.giveBack(top);
     expect(plan.take(1)).toEqual([top]);
     expect(plan.add(top, get(top))).toBe(true);
@@ -329,12 +334,12 @@ describe('a part plan', () => {
   });
 });
 
-it.each(['the root', 'a part'])('%s with a valid hash that cannot be decoded is damaged', (which) => {
+it.each(['the root', 'a chunk'])('%s with a valid hash that cannot be decoded is damaged', (which) => {
   const bytes = Uint8Array.of(99);
-  const name = nameOfPart(bytes, nodeHasher);
+  const name = nameOfChunk(bytes, nodeHasher);
   const root = encodeRoot({ ...header(), sections: [{ name: 'machine', top: name, items: 1, bytes: 1 }] });
-  const all = new Map([root, bytes].map((each) => [nameOfPart(each, nodeHasher), each]));
-  const wanted = which === 'the root' ? name : nameOfPart(root, nodeHasher);
+  const all = new Map([root, bytes].map((each) => [nameOfChunk(each, nodeHasher), each]));
+  const wanted = which === 'the root' ? name : nameOfChunk(root, nodeHasher);
   const walk = verifyCheckpoint(wanted, nodeHasher);
   expect(() => drive(walk, (each) => all.get(each) ?? null)).toThrow(
     expect.objectContaining({ name: 'DamagedPart', part: name, cause: expect.any(DecodeError) }),

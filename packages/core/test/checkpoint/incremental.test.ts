@@ -10,7 +10,7 @@ import {
   type SnapshotSpan,
 } from '../../src/index.ts';
 import { nodeHasher } from '../node-hasher.ts';
-import { header, item, type Parts } from './parties.ts';
+import { type Chunks, header, item } from './parties.ts';
 
 /** In this format, tree nodes have about eight children, and often end because the next entry does not fit. */
 const TIGHT = header({ version: 1, minBytes: 256, targetBytes: 300, maxBytes: 400 });
@@ -33,9 +33,9 @@ class State {
     const source = { ...itemSource(all.map((each) => each.item)), spans: () => all.map(({ span }) => span) };
     const sections = new Map([['machine', source]]);
     const cutter = new CheckpointCutter({ header: of, sections, hasher: nodeHasher, base });
-    const parts: Parts = new Map();
-    while (cutter.result === null) for (const { name, bytes } of cutter.step(1_000)) parts.set(name, bytes);
-    return { result: cutter.result, base: cutter.base, done: cutter.done, reused: cutter.reused, parts };
+    const chunks: Chunks = new Map();
+    while (cutter.result === null) for (const { name, bytes } of cutter.step(1_000)) chunks.set(name, bytes);
+    return { result: cutter.result, base: cutter.base, done: cutter.done, reused: cutter.reused, chunks };
   }
 }
 
@@ -46,7 +46,7 @@ function filled(count: number, bytes: (at: number) => number): State {
 }
 
 describe('an incremental checkpoint', () => {
-  it('equals a full one after any chain of changes, and returns every part that is new', () => {
+  it('equals a full one after any chain of changes, and returns every chunk that is new', () => {
     // The sizes lie on both sides of two thresholds: the size at which an item is split into segments, and a size at which a varint
     // needs another byte.
     const sizes = [14, 15, 34, 141, 142, 200, 370, 400, 2_000];
@@ -59,7 +59,7 @@ describe('an incremental checkpoint', () => {
     fc.assert(
       fc.property(fc.nat(400), fc.integer({ min: 1, max: 9 }), chain, (count, kinds, rounds) => {
         const state = filled(count, (at) => sizes[(at * at + (at >> 2)) % kinds] ?? 14);
-        let { base, parts: stored } = state.cut(null);
+        let { base, chunks: stored } = state.cut(null);
         for (const changes of rounds) {
           for (const { at, count, bytes } of changes) {
             if (bytes === null) for (let i = 0; i < count; i++) state.delete(at + i);
@@ -67,11 +67,11 @@ describe('an incremental checkpoint', () => {
           }
           const [incremental, full] = [state.cut(base), state.cut(null)];
           expect(incremental.result).toEqual(full.result);
-          const lacking = [...full.parts.keys()].filter(
-            (name) => !incremental.parts.has(name) && !stored.has(name),
+          const lacking = [...full.chunks.keys()].filter(
+            (name) => !incremental.chunks.has(name) && !stored.has(name),
           );
           expect(lacking).toEqual([]);
-          [base, stored] = [incremental.base, full.parts];
+          [base, stored] = [incremental.base, full.chunks];
         }
       }),
       { numRuns: often(60, 2_000) },

@@ -8,12 +8,12 @@ import {
   decodeOutcome,
   encodeMarker,
   encodeOutcome,
-  toPartName,
+  toChunkName,
 } from '../../src/index.ts';
 
 const roots = fc
   .uint8Array({ minLength: 32, maxLength: 32 })
-  .map((bytes) => toPartName(Buffer.from(bytes).toString('hex')));
+  .map((bytes) => toChunkName(Buffer.from(bytes).toString('hex')));
 const indices = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER }) as fc.Arbitrary<never>;
 
 describe('markers and outcomes', () => {
@@ -35,7 +35,7 @@ describe('markers and outcomes', () => {
     const all: [Uint8Array, (bytes: Uint8Array) => unknown][] = [
       [encodeMarker({ format: DEFAULT_CHECKPOINT_FORMAT }), decodeMarker],
       [
-        encodeOutcome({ verdict: 'agreed', marker: 7 as never, root: toPartName('0b'.repeat(32)) }),
+        encodeOutcome({ verdict: 'agreed', marker: 7 as never, root: toChunkName('0b'.repeat(32)) }),
         decodeOutcome,
       ],
       [encodeOutcome({ verdict: 'disputed', marker: 7 as never }), decodeOutcome],

@@ -1,13 +1,13 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
-  decodePart,
-  PartKind,
+  ChunkKind,
+  decodeChunk,
   writeChild,
   writeEntry,
-} from '../../src/building-blocks/checkpoint/part-codec.ts';
-import { nameOfPart } from '../../src/building-blocks/checkpoint/part-name.ts';
-import { ByteWriter, compareBytes, DamagedPart, walkTree } from '../../src/index.ts';
+} from '../../src/building-blocks/checkpoint/chunk-codec.ts';
+import { nameOfChunk } from '../../src/building-blocks/checkpoint/chunk-name.ts';
+import { ByteWriter, compareBytes, DamagedChunk, walkTree } from '../../src/index.ts';
 import { nodeHasher } from '../node-hasher.ts';
 import { cutTree, drive, item, SMALL } from './parties.ts';
 
@@ -18,12 +18,12 @@ describe('items', () => {
     const of = fc.array(fc.record({ key: short, value: short }), { minLength: 1, maxLength: 6 });
     fc.assert(
       fc.property(of, (items) => {
-        const writer = new ByteWriter().u8(PartKind.leaf);
+        const writer = new ByteWriter().u8(ChunkKind.leaf);
         for (const one of items) writeEntry(writer, one);
         const inOrder = items.every(
           (one, i) => i === 0 || compareBytes(items[i - 1]?.key ?? one.key, one.key) < 0,
         );
-        const read = (): unknown => decodePart(writer.finish());
+        const read = (): unknown => decodeChunk(writer.finish());
         if (inOrder) expect(read()).toMatchObject({ kind: 'leaf', items: items.length });
         else expect(read).toThrow('not sorted by key');
       }),
@@ -31,9 +31,9 @@ describe('items', () => {
   });
 
   it('are decoded lazily, by a getter that all leaves share', () => {
-    const writer = new ByteWriter().u8(PartKind.leaf);
+    const writer = new ByteWriter().u8(ChunkKind.leaf);
     writeEntry(writer, item(1));
-    const leaf = decodePart(writer.finish());
+    const leaf = decodeChunk(writer.finish());
     if (leaf.kind !== 'leaf') throw new Error('it is no leaf');
     // A getter defined on the leaf itself would stay in memory, together with the leaf's bytes, long after the leaf is gone.
     expect(Object.getOwnPropertyDescriptor(leaf, 'entries')).toBeUndefined();
@@ -42,22 +42,22 @@ describe('items', () => {
 
   it('must be in key order across leaves, even if all hashes are valid', () => {
     const items = Array.from({ length: 9 }, (_, i) => item(i));
-    const { tree, parts } = cutTree(items, SMALL);
-    const top = decodePart(parts.get(tree.top as never) as Uint8Array);
+    const { tree, chunks } = cutTree(items, SMALL);
+    const top = decodeChunk(chunks.get(tree.top as never) as Uint8Array);
     if (top.kind !== 'inner') throw new Error('the items fit into one leaf');
-    const writer = new ByteWriter().u8(PartKind.inner).u8(top.level);
+    const writer = new ByteWriter().u8(ChunkKind.inner).u8(top.level);
     for (const child of [...top.children].reverse()) writeChild(writer, child);
     const bytes = writer.finish();
-    const name = nameOfPart(bytes, nodeHasher);
-    const turned = new Map([...parts, [name, bytes]]);
+    const name = nameOfChunk(bytes, nodeHasher);
+    const turned = new Map([...chunks, [name, bytes]]);
     const walk = walkTree({ ...tree, top: name }, SMALL, nodeHasher);
     let error: unknown = null;
     try {
-      drive(walk, (part) => turned.get(part) ?? null);
+      drive(walk, (chunk) => turned.get(chunk) ?? null);
     } catch (caught) {
       error = caught;
     }
-    expect(error).toBeInstanceOf(DamagedPart);
-    expect((error as DamagedPart).message).toContain('not sorted by key');
+    expect(error).toBeInstanceOf(DamagedChunk);
+    expect((error as DamagedChunk).message).toContain('not sorted by key');
   });
 });

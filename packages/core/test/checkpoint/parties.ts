@@ -2,11 +2,11 @@ import {
   CheckpointCutter,
   type CheckpointFormat,
   type CheckpointHeader,
+  type ChunkName,
   type CutCheckpoint,
   cursor,
   DEFAULT_CHECKPOINT_FORMAT,
   itemSource,
-  type PartName,
   type Snapshot,
   type SnapshotItem,
   type Tree,
@@ -50,25 +50,25 @@ export function item(i: number, version = 0, bytes = 100): SnapshotItem {
   return { key, value: noise(bytes - key.length, i * 7919 + version) };
 }
 
-export type Parts = Map<PartName, Uint8Array>;
+export type Chunks = Map<ChunkName, Uint8Array>;
 
 export interface CutTree {
   readonly tree: Tree;
-  readonly parts: Parts;
+  readonly chunks: Chunks;
 }
 
 export function cutTree(items: readonly SnapshotItem[], format: CheckpointFormat = FORMAT): CutTree {
-  const parts: Parts = new Map();
-  const builder = new TreeBuilder(format, nodeHasher, ({ name, bytes }) => parts.set(name, bytes));
+  const chunks: Chunks = new Map();
+  const builder = new TreeBuilder(format, nodeHasher, ({ name, bytes }) => chunks.set(name, bytes));
   for (const each of items) for (const _ of builder.add(each));
-  return { tree: builder.finish(), parts };
+  return { tree: builder.finish(), chunks };
 }
 
 export function cutAll(
   sections: Readonly<Record<string, readonly SnapshotItem[] | Pick<Snapshot, 'length' | 'items'>>>,
   format: CheckpointFormat = FORMAT,
   step: () => number = () => 4096,
-): { readonly checkpoint: CutCheckpoint; readonly parts: Parts; readonly order: PartName[] } {
+): { readonly checkpoint: CutCheckpoint; readonly chunks: Chunks; readonly order: ChunkName[] } {
   const sources = Object.entries(sections).map(
     ([name, items]) => [name, Array.isArray(items) ? itemSource(items) : items] as const,
   );
@@ -77,21 +77,21 @@ export function cutAll(
     sections: new Map(sources as never),
     hasher: nodeHasher,
   });
-  const parts: Parts = new Map();
-  const order: PartName[] = [];
+  const chunks: Chunks = new Map();
+  const order: ChunkName[] = [];
   while (cutter.result === null) {
     for (const { name, bytes } of cutter.step(step())) {
-      parts.set(name, bytes);
+      chunks.set(name, bytes);
       order.push(name);
     }
   }
-  return { checkpoint: cutter.result, parts, order };
+  return { checkpoint: cutter.result, chunks, order };
 }
 
 /** Runs a walk to its end, and returns its result and the items. */
 export function drive<T>(
   walk: Walk<T>,
-  get: (name: PartName) => Uint8Array | null,
+  get: (name: ChunkName) => Uint8Array | null,
 ): { result: T; items: SnapshotItem[] } {
   const items: SnapshotItem[] = [];
   let step = walk.next();
@@ -106,19 +106,19 @@ export function drive<T>(
   return { result: step.value, items };
 }
 
-export function itemsOf({ tree, parts }: CutTree, format: CheckpointFormat = FORMAT): SnapshotItem[] {
-  return drive(walkTree(tree, format, nodeHasher), (name) => parts.get(name) ?? null).items;
+export function itemsOf({ tree, chunks }: CutTree, format: CheckpointFormat = FORMAT): SnapshotItem[] {
+  return drive(walkTree(tree, format, nodeHasher), (name) => chunks.get(name) ?? null).items;
 }
 
 /** Returns the total size of the chunks that are in `after` but not in `before`. */
-export function newBytes(before: Parts, after: Parts): number {
+export function newBytes(before: Chunks, after: Chunks): number {
   let bytes = 0;
-  for (const [name, part] of after) if (!before.has(name)) bytes += part.length;
+  for (const [name, chunk] of after) if (!before.has(name)) bytes += chunk.length;
   return bytes;
 }
 
-export function bytesOf(parts: Parts): number {
-  return newBytes(new Map(), parts);
+export function bytesOf(chunks: Chunks): number {
+  return newBytes(new Map(), chunks);
 }
 
 export function show(items: readonly SnapshotItem[]): string[] {

@@ -7,11 +7,11 @@ import { bytesOf, cutTree, FORMAT, item, newBytes } from './parties.ts';
 const ITEMS = 30_000;
 const base = Array.from({ length: ITEMS }, (_, i) => item(i));
 const before = cutTree(base);
-const total = bytesOf(before.parts);
+const total = bytesOf(before.chunks);
 
 /** Returns the size of the chunks that a change rewrites, as a fraction of the checkpoint's total size. */
 function cost(items: readonly SnapshotItem[]): number {
-  return newBytes(before.parts, cutTree(items).parts) / total;
+  return newBytes(before.chunks, cutTree(items).chunks) / total;
 }
 
 describe('the data shared by two states', () => {
@@ -33,7 +33,7 @@ describe('the data shared by two states', () => {
   it('is everything except one path and a few neighbours when one item changes', () => {
     // On each of the tree's three levels, the node that contains the change is rewritten. So are the following nodes, until the chunk
     // boundaries realign.
-    const bytes = (items: readonly SnapshotItem[]): number => newBytes(before.parts, cutTree(items).parts);
+    const bytes = (items: readonly SnapshotItem[]): number => newBytes(before.chunks, cutTree(items).chunks);
     for (let i = 0; i < ITEMS; i += often(9001, 3001)) {
       expect(bytes(base.with(i, item(i, 1)))).toBeLessThanOrEqual(3 * FORMAT.maxBytes);
       expect(bytes(base.filter((_, n) => n !== i))).toBeLessThanOrEqual(12 * FORMAT.maxBytes);
@@ -64,8 +64,8 @@ describe('the data shared by two states', () => {
             .sort(([a], [b]) => a - b)
             .map(([n, each]) => (n % 2 === 0 ? each : { ...each, key: new Uint8Array([...each.key, 0]) }));
           const next = cutTree(items);
-          fresh += newBytes(last.parts, next.parts);
-          all += bytesOf(next.parts);
+          fresh += newBytes(last.chunks, next.chunks);
+          all += bytesOf(next.chunks);
           last = next;
         }
         // Changing one of 3000 items rewrites a few of about 160 nodes.

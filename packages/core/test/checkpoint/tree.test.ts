@@ -1,18 +1,18 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
-  decodePart,
-  PartKind,
+  ChunkKind,
+  decodeChunk,
   writeChild,
   writeEntry,
-} from '../../src/building-blocks/checkpoint/part-codec.ts';
-import { nameToBytes } from '../../src/building-blocks/checkpoint/part-name.ts';
+} from '../../src/building-blocks/checkpoint/chunk-codec.ts';
+import { nameToBytes } from '../../src/building-blocks/checkpoint/chunk-name.ts';
 import { ByteWriter } from '../../src/codec/byte-writer.ts';
 import {
-  type CutPart,
+  type ChunkName,
+  type CutChunk,
   compareBytes,
-  type PartName,
-  ReusedPartMemory,
+  ReusedChunkMemory,
   SEGMENT_BOUNDS,
   type SnapshotItem,
   TreeBuilder,
@@ -38,37 +38,37 @@ const states = fc
 
 /** Decodes a chunk and encodes it again. */
 function rewritten(bytes: Uint8Array): Uint8Array {
-  const part = decodePart(bytes);
+  const chunk = decodeChunk(bytes);
   const writer = new ByteWriter();
-  switch (part.kind) {
+  switch (chunk.kind) {
     case 'leaf':
-      writer.u8(PartKind.leaf);
-      for (const entry of part.entries) writeEntry(writer, entry);
+      writer.u8(ChunkKind.leaf);
+      for (const entry of chunk.entries) writeEntry(writer, entry);
       return writer.finish();
     case 'inner':
-      writer.u8(PartKind.inner).u8(part.level);
-      for (const child of part.children) writeChild(writer, child);
+      writer.u8(ChunkKind.inner).u8(chunk.level);
+      for (const child of chunk.children) writeChild(writer, child);
       return writer.finish();
     case 'segment':
-      return writer.u8(PartKind.segment).raw(part.bytes).finish();
+      return writer.u8(ChunkKind.segment).raw(chunk.bytes).finish();
     case 'segments':
-      writer.u8(PartKind.segments);
-      for (const name of part.names) writer.raw(nameToBytes(name));
+      writer.u8(ChunkKind.segments);
+      for (const name of chunk.names) writer.raw(nameToBytes(name));
       return writer.finish();
     case 'root':
-      return part.bytes;
+      return chunk.bytes;
   }
 }
 
 describe('the tree of a checkpoint', () => {
-  it('is the same with reused memory, if parts are consumed before the reuse', () => {
+  it('is the same with reused memory, if chunks are consumed before the reuse', () => {
     fc.assert(
       fc.property(states, (items) => {
-        const { tree, parts } = cutTree(items, SMALL);
-        const memory = new ReusedPartMemory();
-        const copies = new Map<PartName, Uint8Array>();
-        let open: CutPart[] = [];
-        const builder = new TreeBuilder(SMALL, nodeHasher, (part) => open.push(part), memory);
+        const { tree, chunks } = cutTree(items, SMALL);
+        const memory = new ReusedChunkMemory();
+        const copies = new Map<ChunkName, Uint8Array>();
+        let open: CutChunk[] = [];
+        const builder = new TreeBuilder(SMALL, nodeHasher, (chunk) => open.push(chunk), memory);
         const take = (): void => {
           for (const { name, bytes } of open) copies.set(name, Uint8Array.from(bytes));
           open = [];
@@ -80,22 +80,22 @@ describe('the tree of a checkpoint', () => {
         }
         expect(builder.finish()).toEqual(tree);
         take();
-        expect(copies).toEqual(parts);
+        expect(copies).toEqual(chunks);
       }),
     );
   });
 
-  it('holds the input items, with every part within its size limits', () => {
+  it('holds the input items, with every chunk within its size limits', () => {
     fc.assert(
       fc.property(states, (items) => {
         const cut = cutTree(items, SMALL);
         expect(show(itemsOf(cut, SMALL))).toEqual(show(items));
-        for (const part of cut.parts.values()) {
-          const bounds = decodePart(part).kind === 'segment' ? SEGMENT_BOUNDS : 1;
-          expect(part.length).toBeLessThanOrEqual(bounds * SMALL.maxBytes);
+        for (const chunk of cut.chunks.values()) {
+          const bounds = decodeChunk(chunk).kind === 'segment' ? SEGMENT_BOUNDS : 1;
+          expect(chunk.length).toBeLessThanOrEqual(bounds * SMALL.maxBytes);
         }
         expect(cut.tree.items).toBe(items.length);
-        expect(cut.tree.bytes).toBeGreaterThanOrEqual(bytesOf(cut.parts));
+        expect(cut.tree.bytes).toBeGreaterThanOrEqual(bytesOf(cut.chunks));
       }),
     );
   });
@@ -108,7 +108,7 @@ describe('the tree of a checkpoint', () => {
         fc.integer({ min: 1, max: 255 }),
         fc.boolean(),
         (items, where, xor, cut) => {
-          for (const bytes of cutTree(items, SMALL).parts.values()) {
+          for (const bytes of cutTree(items, SMALL).chunks.values()) {
             expect(Buffer.from(rewritten(bytes)).equals(bytes)).toBe(true);
             const other = cut ? bytes.slice(0, where % bytes.length) : Uint8Array.from(bytes);
             if (!cut) other[where % other.length] = (other[where % other.length] as number) ^ xor;
@@ -136,10 +136,10 @@ describe('the tree of a checkpoint', () => {
   });
 
   it('is empty for no items and a single leaf for one, and counts an empty item', () => {
-    expect(cutTree([])).toEqual({ tree: { top: null, items: 0, bytes: 0 }, parts: new Map() });
+    expect(cutTree([])).toEqual({ tree: { top: null, items: 0, bytes: 0 }, chunks: new Map() });
     const nothing = { key: new Uint8Array(0), value: new Uint8Array(0) };
     const cut = cutTree([nothing]);
-    expect([cut.tree.items, cut.tree.bytes, cut.parts.size]).toEqual([1, 3, 1]);
+    expect([cut.tree.items, cut.tree.bytes, cut.chunks.size]).toEqual([1, 3, 1]);
     expect(itemsOf(cut)).toEqual([nothing]);
   });
 
@@ -155,13 +155,13 @@ describe('the tree of a checkpoint', () => {
     expect(show(itemsOf(cutTree(items)))).toEqual(show(items));
   });
 
-  it('splits an item that exceeds a part, exactly at the limit', () => {
+  it('splits an item that exceeds a chunk, exactly at the limit', () => {
     // The key has 4 bytes, and the value's length prefix has 2. So the item takes 7 bytes besides its value, and the leaf adds 1 more.
     const key = textCodec.encode('edge');
     const fits: SnapshotItem = { key, value: noise(FORMAT.maxBytes - 8, 1) };
     const exceeds: SnapshotItem = { key, value: noise(FORMAT.maxBytes - 7, 1) };
-    expect([...cutTree([fits]).parts.values()].map(({ length }) => length)).toEqual([FORMAT.maxBytes]);
-    expect(cutTree([exceeds]).parts.size).toBeGreaterThan(1);
+    expect([...cutTree([fits]).chunks.values()].map(({ length }) => length)).toEqual([FORMAT.maxBytes]);
+    expect(cutTree([exceeds]).chunks.size).toBeGreaterThan(1);
     for (const each of [fits, exceeds]) expect(show(itemsOf(cutTree([each])))).toEqual(show([each]));
   });
 
@@ -177,24 +177,24 @@ describe('the tree of a checkpoint', () => {
     changed[1_500_000] = (changed[1_500_000] as number) ^ 1;
     const after = cutTree([long[0] as SnapshotItem, { key: textCodec.encode('long'), value: changed }]);
     // The new chunks are one segment, the two segment lists above it, and the leaf.
-    expect(newBytes(before.parts, after.parts)).toBeLessThanOrEqual((SEGMENT_BOUNDS + 3) * FORMAT.maxBytes);
+    expect(newBytes(before.chunks, after.chunks)).toBeLessThanOrEqual((SEGMENT_BOUNDS + 3) * FORMAT.maxBytes);
   });
 
   it('keeps an item in one segment if it fits', () => {
     // The item is preceded by the length of its key and the kind of the chunk.
     const most = SEGMENT_BOUNDS * FORMAT.maxBytes - 5;
-    for (const [length, parts] of [
+    for (const [length, chunks] of [
       [most, 2],
       [most + 1, 4],
     ] as const) {
       const each = { key: textCodec.encode('one'), value: noise(length - 3, 1) };
       const cut = cutTree([each]);
-      expect(cut.parts.size).toBe(parts);
+      expect(cut.chunks.size).toBe(chunks);
       expect(show(itemsOf(cut))).toEqual(show([each]));
     }
   });
 
-  it('holds only the open nodes, and emits parts while items are added', () => {
+  it('holds only the open nodes, and emits chunks while items are added', () => {
     const lengths: number[] = [];
     let out = 0;
     const builder = new TreeBuilder(FORMAT, nodeHasher, ({ bytes }) => {

@@ -6,16 +6,16 @@ import {
   type CheckpointFormat,
   type CheckpointView,
   CheckpointViews,
-  DamagedPart,
+  type ChunkName,
+  DamagedChunk,
   itemSource,
   type Manifest,
-  type PartName,
   type SnapshotItem,
   type SnapshotSpan,
   toHex,
 } from '../../src/index.ts';
 import { nodeHasher } from '../node-hasher.ts';
-import { cutAll, FORMAT, header, item, noise, type Parts, SMALL } from './parties.ts';
+import { type Chunks, cutAll, FORMAT, header, item, noise, SMALL } from './parties.ts';
 
 /** In this format, tree nodes have about eight children, and often end because the next entry does not fit. */
 const TIGHT: CheckpointFormat = { version: 1, minBytes: 256, targetBytes: 300, maxBytes: 400 };
@@ -24,24 +24,24 @@ const OVERFLOWING: CheckpointFormat = { version: 1, minBytes: 256, targetBytes: 
 
 /** The chunks of some checkpoints, and views of them. */
 class Shelf {
-  readonly parts: Parts = new Map();
+  readonly chunks: Chunks = new Map();
   readonly manifests: Manifest[] = [];
-  readonly leases: (PartName | null)[] = [];
+  readonly leases: (ChunkName | null)[] = [];
   readonly views: CheckpointViews;
 
   constructor(cacheBytes = 1 << 24) {
-    const lease = (root: PartName | null) => {
+    const lease = (root: ChunkName | null) => {
       this.leases.push(root);
       return { root, renew() {}, release: () => void this.leases.splice(this.leases.indexOf(root), 1) };
     };
-    const getNow = (name: PartName) => this.parts.get(name) ?? null;
+    const getNow = (name: ChunkName) => this.chunks.get(name) ?? null;
     const store = { getNow, lease, manifests: () => this.manifests };
     this.views = new CheckpointViews({ store, hasher: nodeHasher, cacheBytes });
   }
 
   open(items: readonly SnapshotItem[], format = SMALL, isRepair = false): CheckpointView {
-    const { checkpoint, parts } = cutAll({ machine: items }, format);
-    for (const [name, bytes] of parts) this.parts.set(name, bytes);
+    const { checkpoint, chunks } = cutAll({ machine: items }, format);
+    for (const [name, bytes] of chunks) this.chunks.set(name, bytes);
     return this.views.open(checkpoint, isRepair);
   }
 }
@@ -80,7 +80,7 @@ function edited(view: CheckpointView, before: readonly SnapshotItem[], edits: Ed
 function cutOver(items: readonly SnapshotItem[], spans: readonly SnapshotSpan[], format: CheckpointFormat) {
   const sections = new Map([['machine', { ...itemSource(items), spans: () => spans }]]);
   const cutter = new CheckpointCutter({ header: header(format), sections, hasher: nodeHasher });
-  const names: PartName[] = [];
+  const names: ChunkName[] = [];
   while (cutter.result === null) names.push(...cutter.step(4_096).map(({ name }) => name));
   return { name: cutter.result.name, names, done: cutter.done };
 }
@@ -143,16 +143,16 @@ describe('a view', () => {
     const items = evenItems(60, mixedSizes);
     shelf.open(items);
     const checkpoint = cutAll({ machine: items }, SMALL).checkpoint;
-    for (const [name, bytes] of [...shelf.parts].filter(([each]) => each !== checkpoint.name)) {
-      if (fault === 'missing') shelf.parts.delete(name);
+    for (const [name, bytes] of [...shelf.chunks].filter(([each]) => each !== checkpoint.name)) {
+      if (fault === 'missing') shelf.chunks.delete(name);
       else
-        shelf.parts.set(
+        shelf.chunks.set(
           name,
           bytes.map((byte, i) => (i === bytes.length - 1 ? byte ^ 1 : byte)),
         );
-      expect(() => shelf.views.open(checkpoint).items(0, 60)).toThrow(DamagedPart);
+      expect(() => shelf.views.open(checkpoint).items(0, 60)).toThrow(DamagedChunk);
       expect(shelf.views.damage?.part).toBe(name);
-      shelf.parts.set(name, bytes);
+      shelf.chunks.set(name, bytes);
     }
   });
 
@@ -163,7 +163,7 @@ describe('a view', () => {
     expect(() => first?.seek(item(0).key)).toThrow('was released');
     shelf.views.repair(third as CheckpointView, () => {});
     expect(shelf.leases).toEqual([second?.root, third?.root]);
-    shelf.views.report(new DamagedPart(second?.root as PartName, 'it is missing'));
+    shelf.views.report(new DamagedChunk(second?.root as ChunkName, 'it is missing'));
     shelf.views.repair(third as CheckpointView, () => {});
     expect([shelf.leases, shelf.views.damage]).toEqual([[third?.root], null]);
   });
@@ -182,7 +182,7 @@ describe('a checkpoint over a view', () => {
       const full = cutAll({ machine: items }, format);
       const { name, names } = cutOver(items, spans, format);
       expect(name).toBe(full.checkpoint.name);
-      expect(full.order.filter((each) => !shelf.parts.has(each) && !names.includes(each))).toEqual([]);
+      expect(full.order.filter((each) => !shelf.chunks.has(each) && !names.includes(each))).toEqual([]);
     });
     void fc.assert(property, { numRuns: often(40, 2_000) });
   });

@@ -5,8 +5,8 @@ import {
   decodeHandshake,
   encodeHandshake,
   type HandshakeMessage,
+  type HandshakeResult,
   Opener,
-  type Proven,
   type Random,
   toBootNonce,
   toClusterId,
@@ -74,7 +74,7 @@ export function wire<M extends HandshakeMessage | null>(message: M): NonNullable
 export function shake(
   a: ReturnType<typeof opener>,
   b: ReturnType<typeof acceptor>,
-): { opener: Proven; acceptor: Proven } {
+): { opener: HandshakeResult; acceptor: HandshakeResult } {
   const challenge = b.receive(wire(a.start())).reply;
   const prove = a.receive(wire(challenge)).reply;
   const done = b.receive(wire(prove));

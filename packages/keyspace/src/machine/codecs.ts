@@ -5,7 +5,7 @@ import type { KvLimits } from './budget.ts';
 import {
   decodeOperation,
   encodeOperation,
-  isQueryNumber,
+  isQueryOpcode,
   opcodeOf,
   operationBytes,
   operationOf,
@@ -82,7 +82,7 @@ function readLimits(reader: Latin1Reader): KvLimits {
 function readCommand(reader: Latin1Reader, bytes: Uint8Array): KvCommand {
   const at = bytes.length - reader.remaining;
   const number = bytes[at] ?? 0;
-  if (isQueryNumber(opcodeOf(bytes, at)))
+  if (isQueryOpcode(opcodeOf(bytes, at)))
     throw new DecodeError(`unknown command opcode ${opcodeOf(bytes, at)}`, 0);
   if (number !== TRANSACTION && number !== WHOLE_TRANSACTION) return decodeOperation(reader) as KvCommand;
   reader.u8();
@@ -95,7 +95,7 @@ export const kvQueries: Codec<KvQuery> = {
   encode: encodeOperation,
   decode(bytes) {
     const number = opcodeOf(bytes);
-    if (!isQueryNumber(number)) throw new DecodeError(`unknown query opcode ${number}`, 0);
+    if (!isQueryOpcode(number)) throw new DecodeError(`unknown query opcode ${number}`, 0);
     return decodeOperation(new Latin1Reader(bytes)) as KvQuery;
   },
 };

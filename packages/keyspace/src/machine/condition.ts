@@ -1,4 +1,4 @@
-import { tokenText } from '../operation/system/token.ts';
+import { encodeToken } from '../operation/system/token.ts';
 import type { Collection } from '../storage/entries/collection.ts';
 import type { KvState } from '../storage/state.ts';
 import { expiryOf, textOf } from '../storage/values/item.ts';
@@ -34,7 +34,7 @@ export function holds(condition: KvCondition, databases: Databases): boolean {
     if (condition.token === 0) return false;
     const text = textAt(key, condition.member, system) ?? '';
     const isJob = system.collection(key)?.type === 'zset';
-    return text.startsWith(tokenText(condition.token), isJob ? SCORED_BYTES : 0);
+    return text.startsWith(encodeToken(condition.token), isJob ? SCORED_BYTES : 0);
   }
   if ('member' in condition) return textAt(key, condition.member, state) === condition.held;
   if ('revision' in condition) {

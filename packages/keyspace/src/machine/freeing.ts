@@ -1,6 +1,6 @@
 /** Finds the transactions that may free more memory than they add. A gateway lets them run while memory is full. */
 import { jobsKey } from '../types/jobs/queue-keys.ts';
-import { isQueryNumber, operationOf } from './operations.ts';
+import { isQueryOpcode, operationOf } from './operations.ts';
 import { canGrow } from './requirements.ts';
 import type { KvCommand, KvStep, KvTransaction } from './types.ts';
 
@@ -19,7 +19,7 @@ export function mayFree(command: KvCommand): command is KvCommand & KvTransactio
 function mayRemove(step: KvStep): boolean {
   const operation = operationOf(step.op);
   if (operation.completesJob?.(step)) return true;
-  return !isQueryNumber(operation.number) && !canGrow(operation, step) && operation.reserve?.(step) == null;
+  return !isQueryOpcode(operation.number) && !canGrow(operation, step) && operation.reserve?.(step) == null;
 }
 
 /**

@@ -36,13 +36,13 @@ import { type HeldJob, mayFree } from './freeing.ts';
 import { KeyWatch } from './key-watch.ts';
 import { LiveDatabases } from './live-database.ts';
 import { type NotificationSink, Notifier } from './notifier.ts';
-import { isQueryNumber, operationOf } from './operations.ts';
+import { isQueryOpcode, operationOf } from './operations.ts';
 import { needsMemory, needsVersion } from './requirements.ts';
 import { cacheSize } from './scripts/cache.ts';
-import { MISPLACED, type ScriptEffects, type ScriptRequest } from './scripts/operations.ts';
+import { MISPLACED_EFFECTS, type ScriptEffects, type ScriptRequest } from './scripts/operations.ts';
 import type { PendingScripts, ScriptTarget } from './scripts/script-run.ts';
 import { KvSnapshot } from './snapshot.ts';
-import { carryOut } from './transaction.ts';
+import { runTransaction } from './transaction.ts';
 import { Turn } from './turn.ts';
 import type { KvCommand, KvCondition, KvQuery, KvStep } from './types.ts';
 
@@ -278,7 +278,13 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     const undoable =
       whole && steps.length > 1 ? /* mark: undoable-parts */ [this.#databases, this.#notifier] : [];
     for (const each of undoable) each?.begin();
-    const answer = yield* carryOut(command, this.#live, this.#turn, run, runsScripts ? runScript : null);
+    const answer = yield* runTransaction(
+      command,
+      this.#live,
+      this.#turn,
+      run,
+      runsScripts ? runScript : null,
+    );
     for (const each of undoable) each?.end(answer.results.at(-1)?.kind !== 'error');
     return answer;
   }
@@ -300,7 +306,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
 
   #run(step: KvStep, time: number, budget: Budget | null): KvResult {
     const operation = operationOf(step.op);
-    if (!isQueryNumber(operation.number)) this.#moveTo(time, REMOVED_BY_COMMAND);
+    if (!isQueryOpcode(operation.number)) this.#moveTo(time, REMOVED_BY_COMMAND);
     if (step.op === 'effects') return this.#replay(step, time, budget);
     if (budget === null) return this.#execute(operation, step);
     const cost = this.#charge(budget, step);
@@ -324,7 +330,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   }
 
   #replay(effects: ScriptEffects, time: number, budget: Budget | null): KvResult {
-    if (effects.index !== this.#turn.index || effects.time !== time) return MISPLACED;
+    if (effects.index !== this.#turn.index || effects.time !== time) return MISPLACED_EFFECTS;
     for (const step of effects.steps) this.#runForScript(step as KvStep);
     return this.#finishScript(effects, budget);
   }
@@ -343,7 +349,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
       return notActive(operation.since);
     const { writes } = this.#live;
     const result = this.#turn.apart(() => this.#execute(operation, step));
-    if (result.kind === 'error' || isQueryNumber(operation.number)) return result;
+    if (result.kind === 'error' || isQueryOpcode(operation.number)) return result;
     // Replicas treat a no-op like any write, because an earlier release logs it and has removed expired keys after it.
     if (log !== undefined && operation.mayBeNoOp && writes === this.#live.writes) return result;
     log?.push(step);

@@ -53,7 +53,7 @@ function checkScriptStep(row: AnyOperation): void {
 }
 
 function isScriptStep({ op, number, step }: AnyOperation): boolean {
-  return op !== 'eval' && op !== 'effects' && step !== false && !isQueryNumber(number);
+  return op !== 'eval' && op !== 'effects' && step !== false && !isQueryOpcode(number);
 }
 
 const commands = [
@@ -198,7 +198,7 @@ export function operationOf(op: string): AnyOperation {
 }
 
 /** Returns true for the opcode of a query. */
-export function isQueryNumber(number: number): boolean {
+export function isQueryOpcode(number: number): boolean {
   return queryNumbers.has(number);
 }
 

@@ -15,7 +15,7 @@ const TOO_LONG = error(
  *
  * @param runScript is given only on a leader's fork. Without it, this never yields.
  */
-export function* carryOut(
+export function* runTransaction(
   { steps, whole }: KvTransaction,
   databases: LiveDatabases,
   turn: Turn,

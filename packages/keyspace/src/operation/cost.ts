@@ -22,7 +22,7 @@ export interface Cost {
   /** Memory by which the state grows. */
   readonly retainedBytes?: number;
   /**
-   * A key for which this cost has to be paid only once. After the cost is charged, `isPaidFor` returns true for the key, until the key
+   * A key for which this cost has to be paid only once. After the cost is charged, `isOneTimeCostPaid` returns true for the key, until the key
    * is evicted from the short list of recently paid keys.
    */
   readonly paysFor?: string;

@@ -24,7 +24,7 @@ export function spentSince(database: Database, spent: number): number {
 }
 
 /** Returns true if the key's one-time cost was paid recently, by a step whose cost had this key as `paysFor`. */
-export function isPaidFor(database: Database, key: string): boolean {
+export function isOneTimeCostPaid(database: Database, key: string): boolean {
   return fieldOf(database, PAID_FIELD).split(' ').includes(hashOf(key));
 }
 

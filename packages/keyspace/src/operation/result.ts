@@ -53,12 +53,14 @@ export const YES: KvResult = Object.freeze({ kind: 'integer', value: 1 });
 export const WRONG_TYPE = error('WRONGTYPE Operation against a key holding the wrong kind of value');
 export const NOT_AN_INTEGER = error('ERR value is not an integer or out of range');
 export const NOT_A_FLOAT = error('ERR value is not a valid float');
-export const NO_FLOAT = error('ERR increment would produce NaN or Infinity');
+export const NAN_OR_INFINITY = error('ERR increment would produce NaN or Infinity');
 export const OVERFLOW = error('ERR increment or decrement would overflow');
-export const TOO_LATE = error('ERR invalid expire time');
-export const TOO_LONG = error('ERR string exceeds maximum allowed size (proto-max-bulk-len)');
+export const INVALID_EXPIRY = error('ERR invalid expire time');
+export const STRING_TOO_LONG = error('ERR string exceeds maximum allowed size (proto-max-bulk-len)');
 /** The error that is returned instead of a result that is too large for `mayAnswer`. */
-export const TOO_MUCH = error('ERR the answer would have more than 64 MiB of values: ask for less at a time');
+export const ANSWER_TOO_LARGE = error(
+  'ERR the answer would have more than 64 MiB of values: ask for less at a time',
+);
 export const KEY_TOO_LONG = error(
   `ERR the key of a collection has at most ${MAX_COLLECTION_KEY_BYTES} bytes`,
 );

@@ -1,6 +1,6 @@
 import type { SnapshotItem } from '@smalti/core';
 import { CollectionStore } from './entries/collection-store.ts';
-import { isThere } from './entries/open-collection.ts';
+import { isUnexpired } from './entries/open-collection.ts';
 import type { Content, Type } from './entries/types.ts';
 import { computeDigest } from './inspect/digest.ts';
 import { inSlices } from './inspect/in-slices.ts';
@@ -70,13 +70,14 @@ export class KvCapture {
   /** Yields all keys: first those of strings in order, and then those of collections in order. */
   *keys(): IterableIterator<string> {
     for (const [key, item] of this.items.entries()) if (this.holds(item)) yield key;
-    for (const [key, collection] of this.collections.from()) if (isThere(collection, this.time)) yield key;
+    for (const [key, collection] of this.collections.from())
+      if (isUnexpired(collection, this.time)) yield key;
   }
 
   /** Returns the collection at the key, or null. Later writes do not change it, so it can be read incrementally. */
   collection(key: string): { readonly type: Type; readonly content: Content } | null {
     const found = this.collections.get(key);
-    if (found === undefined || !isThere(found, this.time)) return null;
+    if (found === undefined || !isUnexpired(found, this.time)) return null;
     return { type: found.type, content: this.collections.open(found.type, found, this.time) };
   }
 

@@ -1,5 +1,5 @@
 import { DecodeError, type SnapshotItem } from '@smalti/core';
-import { memberAt, scoreOf, scoreOrder } from './entries/number-text.ts';
+import { decodeScore, memberAt, scoreOrder } from './entries/number-text.ts';
 import { isStreamMember } from './entries/stream-format.ts';
 import type { Content, Entries, Entry, Type } from './entries/types.ts';
 import { concatLatin1, decodeText, textItem } from './items/value.ts';
@@ -70,7 +70,7 @@ export const DATA_TYPES: Readonly<Record<Type, DataType>> = {
     load: /* @__PURE__ */ loadIf((_, text) => isScored(text), 'a sorted set member has no score'),
     // A sorted set stores its members a second time in the `order` index.
     size: (count, bytes) => 128 * count + 2 * bytes,
-    orderOf: (member, item) => scoreOrder(scoreOf(textOf(item))) + member,
+    orderOf: (member, item) => scoreOrder(decodeScore(textOf(item))) + member,
     scan: ({ order }, rank, backwards) => walk(order, rank, backwards, ([place]) => memberAt(place)),
     redisEncoding: 'skiplist',
   },
@@ -120,7 +120,7 @@ function loadIf(isValid: (member: string, text: string) => boolean, problem: str
 
 /** Returns true if the text is a valid stored value of a sorted set: a score, optionally followed by a marker byte and a value. */
 function isScored(text: string): boolean {
-  if (text.length < 8 || Number.isNaN(scoreOf(text))) return false;
+  if (text.length < 8 || Number.isNaN(decodeScore(text))) return false;
   return text.length === 8 || text.charCodeAt(8) === 1;
 }
 

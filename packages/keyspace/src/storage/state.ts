@@ -1,7 +1,7 @@
 import { type ChangeLimits, Changes } from './changes/changes.ts';
 import { type Collection, collectionMemory } from './entries/collection.ts';
 import { CollectionStore } from './entries/collection-store.ts';
-import { COPIED_BYTES, isThere, type OpenCollection } from './entries/open-collection.ts';
+import { COPIED_BYTES, isUnexpired, type OpenCollection } from './entries/open-collection.ts';
 import type { Type } from './entries/types.ts';
 import { type DeadlineSet, deadlineSet } from './ordered-map.ts';
 import { PackedMap } from './packed/index.ts';
@@ -164,7 +164,7 @@ export class KvState {
   /** Returns the collection at the key; undefined if the key is absent or holds a string. */
   collection(key: string): Collection | undefined {
     const found = this.#collections.size === 0 ? undefined : this.#collections.get(key);
-    return found !== undefined && isThere(found, this.#time) ? found : undefined;
+    return found !== undefined && isUnexpired(found, this.#time) ? found : undefined;
   }
 
   /** Opens a collection for reading or writing. Pass null to create one. */
@@ -444,7 +444,7 @@ export class KvState {
     if (before === undefined && collection === undefined) return false;
     if (before != null) this.#dropDeadline(before, key);
     this.#keyIndex.remove(key);
-    if (collection !== undefined) return isThere(collection, this.#time);
+    if (collection !== undefined) return isUnexpired(collection, this.#time);
     return before == null || before > this.#time;
   }
 

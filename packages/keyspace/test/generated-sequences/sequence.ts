@@ -12,7 +12,7 @@ import {
   kvCommands,
   kvQueries,
 } from '../../src/index.ts';
-import { isQueryNumber, operationOf } from '../../src/machine/operations.ts';
+import { isQueryOpcode, operationOf } from '../../src/machine/operations.ts';
 import { FAMILIES, GENERATORS, type Op } from './generators.ts';
 import { database, key, record, Source, text, type Value } from './values.ts';
 
@@ -37,7 +37,7 @@ const COMMANDS = ALL.filter((op) => !isQuery(op));
 const SCRIPT_WRITES = COMMANDS.filter(isScriptStep);
 
 export function isQuery(op: string): boolean {
-  return isQueryNumber(operationOf(op).number);
+  return isQueryOpcode(operationOf(op).number);
 }
 
 export function isStep(op: string): boolean {

@@ -1,7 +1,7 @@
 import type { SimRandom } from '@smalti/simulator';
 import { type KvPlainCommand, type KvResult, streamId, Tag } from '../../src/index.ts';
 import { ID_BYTES } from '../../src/storage/entries/stream-format.ts';
-import { idIn } from '../../src/types/streams/id.ts';
+import { decodeStreamId } from '../../src/types/streams/id.ts';
 import type { DueSchedule } from '../../src/wire.ts';
 
 /** A job's lease, as a take operation returned it. */
@@ -56,7 +56,8 @@ export class Source {
     if (result.kind === 'jobs')
       this.#leases.push(...result.jobs.map(({ id, token }) => ({ name, id, token })));
     for (const token of result.kind === 'values' ? result.values : [])
-      if (token?.startsWith(Tag.entry) && token.length > ID_BYTES) this.entryIds.push(idIn(token, 1));
+      if (token?.startsWith(Tag.entry) && token.length > ID_BYTES)
+        this.entryIds.push(decodeStreamId(token, 1));
     if (result.kind !== 'value' || !result.value?.includes('"declarations"')) return;
     const { record } = JSON.parse(result.value);
     this.schedule = { revision: record?.revision ?? 0, at: record?.next?.[0] ?? 0 };

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { KvMachine, type KvStep } from '../../src/index.ts';
 import { Turn } from '../../src/machine/turn.ts';
-import { TOO_MUCH } from '../../src/operation/result.ts';
+import { ANSWER_TOO_LARGE } from '../../src/operation/result.ts';
 
 it('many steps that request much data get a small result, quickly', () => {
   const machine = new KvMachine();
@@ -13,8 +13,8 @@ it('many steps that request much data get a small result, quickly', () => {
   const result = machine.apply({ op: 'transaction', conditions: [], steps }, { time: 0 });
   const results = result.kind === 'results' ? result.results : [];
   // Each value counts 16 extra bytes, so 64 MiB hold 66 results of a thousand values each.
-  expect(results.map((each) => each === TOO_MUCH).indexOf(true)).toBe(66);
-  expect(results.slice(66).every((each) => each === TOO_MUCH)).toBe(true);
+  expect(results.map((each) => each === ANSWER_TOO_LARGE).indexOf(true)).toBe(66);
+  expect(results.slice(66).every((each) => each === ANSWER_TOO_LARGE)).toBe(true);
   // The result size limit starts afresh for each query and each log entry.
   expect(machine.query({ op: 'hget', key: 'h', fields: ['1'] })).toHaveProperty('values');
 });

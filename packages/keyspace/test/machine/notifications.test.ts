@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { type KvCommand, KvMachine, kvCommands, needsVersion, operations } from '../../src/index.ts';
-import { isQueryNumber } from '../../src/machine/operations.ts';
+import { isQueryOpcode } from '../../src/machine/operations.ts';
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 const increment = { op: 'incrby', key: 'k', delta: 1 } as const;
@@ -68,7 +68,7 @@ it('every command that writes a key has events', () => {
     return touched !== 'all' && touched.some(([right]) => right === 'write');
   };
   const silent = operations.filter(
-    (row) => !isQueryNumber(row.number) && writesKeys(row) && row.events === null,
+    (row) => !isQueryOpcode(row.number) && writesKeys(row) && row.events === null,
   );
   expect(silent.map(({ op }) => op)).toEqual(['xack']);
 });

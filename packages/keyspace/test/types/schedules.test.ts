@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import {
+  decodeTakenJobs,
   demandsOf,
   type KvCommand,
   KvMachine,
   kvCommands,
   NO_TERMS,
   needsMemory,
-  takenIn,
 } from '../../src/index.ts';
 import { NO_EXTRAS, type StoredSchedulePage } from '../../src/wire.ts';
 import { STORED_SCHEDULE_COMMANDS, STORED_SCHEDULE_ITEMS } from './schedules.sample.ts';
@@ -79,7 +79,7 @@ describe('stored schedules', () => {
     machine.installSnapshot(snapshot);
     expect(machine.dueSchedules(NOW + 9, 5).due.map(({ id }) => id)).toEqual(['b', 'a']);
     const context = { time: NOW + 9 };
-    const [job] = takenIn(
+    const [job] = decodeTakenJobs(
       machine.apply({ op: 'takejobs', name, terms: NO_TERMS, count: 5, suspect: false }, context),
     ).jobs;
     machine.apply({ op: 'finish', name, id: job?.id ?? '', token: job?.token ?? 0, result: '' }, context);

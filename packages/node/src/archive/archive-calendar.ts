@@ -7,7 +7,7 @@ import {
   EntryKind,
   payloadOf,
 } from '@smalti/core';
-import { type LeadChange, leadChangeIn } from '@smalti/raft';
+import { type CalendarLeadChange, decodeCalendarLeadChange } from '@smalti/raft';
 import type { AnyGroup } from '../machine/node-machine.ts';
 
 const READ_BYTES = 1024 * 1024;
@@ -112,11 +112,15 @@ class EstimatedCalendar implements ArchiveCalendar {
   }
 }
 
-function changeBy(entry: Entry): LeadChange | null {
-  return entry.kind === EntryKind.tick ? leadChangeIn(payloadOf(entry)) : null;
+function changeBy(entry: Entry): CalendarLeadChange | null {
+  return entry.kind === EntryKind.tick ? decodeCalendarLeadChange(payloadOf(entry)) : null;
 }
 
-async function* changesIn(log: CommittedLog, first: number, last: number): AsyncGenerator<LeadChange, void> {
+async function* changesIn(
+  log: CommittedLog,
+  first: number,
+  last: number,
+): AsyncGenerator<CalendarLeadChange, void> {
   for (let next = first; next <= last; ) {
     const entries = await log.read(next, READ_BYTES);
     if (entries.length === 0)

@@ -2,10 +2,10 @@ import { ArchiveClient, ArchiveUploader, chunkArchive, DEFAULT_RETENTION, LogUpl
 import {
   type AnyStateMachine,
   type CheckpointArchive,
+  type ChunkArchive,
+  type ChunkRead,
   invariant,
   isSnapshotStateMachine,
-  type PartArchive,
-  type PartRead,
 } from '@smalti/core';
 import type { Platform } from '@smalti/raft';
 import type { AnyGroup } from '../machine/node-machine.ts';
@@ -28,7 +28,7 @@ const CATCH_UP_ATTEMPTS = 3;
 
 /** The checkpoint archive of a node: a source of chunks while the node catches up, and the target of its backups while it leads. */
 export class NodeArchive {
-  readonly parts: PartArchive;
+  readonly parts: ChunkArchive;
   readonly #client: ArchiveClient;
   readonly #memory: ArchiveMemory;
   readonly #machine: AnyStateMachine;
@@ -132,8 +132,8 @@ export class NodeArchive {
     return this.#archiver;
   }
 
-  #counted(read: PartRead): PartRead {
-    const run: PartRead['run'] = async (signal) => {
+  #counted(read: ChunkRead): ChunkRead {
+    const run: ChunkRead['run'] = async (signal) => {
       const chunks = await read.run(signal);
       for (const chunk of chunks) this.#receivedBytes += chunk?.length ?? 0;
       return chunks;

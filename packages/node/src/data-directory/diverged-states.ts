@@ -1,7 +1,7 @@
 import { type FileHandle, open, readdir, rename, rm, statfs } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { chunkSourceOf, writeBackup } from '@smalti/backup';
-import { type Manifest, type PartName, SmaltiError, type SnapshotStore, type Timer } from '@smalti/core';
+import { type ChunkName, type Manifest, SmaltiError, type SnapshotStore, type Timer } from '@smalti/core';
 import { syncFolder } from '@smalti/platform-node';
 import type { DivergedStateSaver, Platform } from '@smalti/raft';
 import { makeDirectory } from './create.ts';
@@ -21,7 +21,7 @@ type Ports = Pick<Platform, 'clock' | 'hasher' | 'logger'>;
  * when an operator moves them away. An empty `.partial` file is created first, so that a restart finishes an interrupted save.
  */
 export class DivergedStates implements DivergedStateSaver {
-  readonly interrupted: readonly PartName[];
+  readonly interrupted: readonly ChunkName[];
   /** Empty if the node has no data directory. */
   readonly #data: string;
   readonly #store: SnapshotStore;
@@ -39,7 +39,7 @@ export class DivergedStates implements DivergedStateSaver {
     this.#names = names;
     this.#store = store;
     this.#ports = ports;
-    this.interrupted = names.filter(isPartial).map((name) => DIVERGED_FILE.exec(name)?.[2] as PartName);
+    this.interrupted = names.filter(isPartial).map((name) => DIVERGED_FILE.exec(name)?.[2] as ChunkName);
   }
 
   /** Raises the alarm again if the directory holds diverged states. `data` is empty for a node without a directory. */

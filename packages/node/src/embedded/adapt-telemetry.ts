@@ -1,4 +1,4 @@
-import type { GroupMeter, MeasuredGroup } from '@smalti/raft';
+import type { GroupMeter, GroupStatusSource } from '@smalti/raft';
 import { allMetrics, keptDistributions } from '../metrics/all-metrics.ts';
 import { measure, NodeMetrics } from '../metrics/node-metrics.ts';
 import { Recorder } from '../metrics/recorder.ts';
@@ -56,7 +56,7 @@ export function adaptTracer(tracer: OpenTelemetryTracer, node: string): Pick<KvT
 
 /** Aggregates the measurements of a node's components, and reads the status of its groups whenever metrics are collected. */
 class ReportedNode extends Recorder implements GroupMeter {
-  readonly #groups = new Map<MeasuredGroup, NodeMetrics>();
+  readonly #groups = new Map<GroupStatusSource, NodeMetrics>();
 
   constructor(meter: OpenTelemetryMeter) {
     super(keptDistributions);
@@ -64,7 +64,7 @@ class ReportedNode extends Recorder implements GroupMeter {
     reportMetrics(meter, allMetrics, () => this.#collectSources());
   }
 
-  joined(group: MeasuredGroup): void {
+  joined(group: GroupStatusSource): void {
     const online = new OnlineTracker(group, () => {});
     const metrics = new NodeMetrics({
       node: { id: group.status().id, version: VERSION },

@@ -2,12 +2,12 @@ import {
   type AnyStateMachine,
   CHECKPOINT_VERSION,
   type CheckpointFormat,
-  type PartArchive,
+  type ChunkArchive,
   SmaltiError,
   type TicketValidator,
 } from '@smalti/core';
 import { dnsDiscovery } from '@smalti/platform-node';
-import { autopilot, type CheckpointOptions, type JoinOptions, type Order } from '@smalti/raft';
+import { type AdminOperation, autopilot, type CheckpointOptions, type JoinOptions } from '@smalti/raft';
 import type { NodePlugins } from '../plugins/node-plugins.ts';
 import type { AllSettings } from '../settings/settings.ts';
 import { Ticket } from '../tickets/ticket.ts';
@@ -32,9 +32,9 @@ export function joinOptions(
   keys: readonly Uint8Array[],
   machine: AnyStateMachine,
   checkpoints: Pick<CheckpointOptions, 'store' | 'saver'> | null,
-  ordered: (order: Order) => void,
+  ordered: (order: AdminOperation) => void,
   plugins: NodePlugins,
-  archive: PartArchive | null = null,
+  archive: ChunkArchive | null = null,
 ): JoinOptions<unknown, unknown, unknown> {
   const { id: self, bootstrap, join, preference, cluster, group, timing, limits } = settings;
   // A node that bootstraps without peers is the group's only member.

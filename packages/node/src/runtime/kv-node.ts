@@ -9,7 +9,7 @@ import {
 } from '@smalti/core';
 import { type KvMachine, ScriptPreparer } from '@smalti/keyspace';
 import { inlineCompressor, NodeScheduler, nodeClock, nodePlatform, nodeRandom } from '@smalti/platform-node';
-import type { GroupEvent, LeaveOptions, Order, Platform } from '@smalti/raft';
+import type { AdminOperation, GroupEvent, LeaveOptions, Platform } from '@smalti/raft';
 import type { EarlierBackups } from '../archive/earlier-backups.ts';
 import type { NodeArchive } from '../archive/node-archive.ts';
 import type { AuditOrder } from '../audit/audit-entry.ts';
@@ -347,7 +347,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
           },
         })
       : null;
-    const ordered = (order: Order): void => this.#ordered(order);
+    const ordered = (order: AdminOperation): void => this.#ordered(order);
     const claim = settings.data === '' ? {} : await withSpace(() => this.#directory.claim(platform));
     const named = { ...settings, cluster, group: opened.group };
     const warning = await this.#bootstrapWarningOption(keys, platform);
@@ -414,7 +414,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     return servers;
   }
 
-  #ordered({ error, ...order }: Order): void {
+  #ordered({ error, ...order }: AdminOperation): void {
     // A failed transfer at shutdown, as when no other node can lead, is not worth recording.
     if (order.by === STOPPING_NODE && error !== null) return;
     const outcome = error === null ? 'done' : `${error.code} ${error.message}`;

@@ -1,5 +1,5 @@
 import { autoSync } from '@smalti/auto-sync';
-import { type PartArchive, synchronous, wrongResult } from '@smalti/core';
+import { type ChunkArchive, synchronous, wrongResult } from '@smalti/core';
 import { logReplay } from '@smalti/log-replay';
 import type { AnyStateSync } from '@smalti/raft';
 import { snapshotSync } from '@smalti/snapshot-sync';
@@ -21,7 +21,7 @@ export const BUILT_IN_SIGNATURE = 'smalti/auto-sync/1(smalti/log-replay/1 smalti
 export function strategies(
   plugins: NodePlugins,
   choice: SyncChoice = 'auto',
-  archive: PartArchive | null = null,
+  archive: ChunkArchive | null = null,
 ): readonly AnyStateSync[] {
   const withArchive = (strategy: AnyStateSync) => (archive === null ? strategy : archived(strategy, archive));
   const given = (plugins.given.strategies ?? []).map((each) =>
@@ -38,7 +38,7 @@ export function strategies(
 }
 
 /** @throws PluginMismatch if `withArchive` returns anything but the same strategy. */
-function archived(strategy: AnyStateSync, archive: PartArchive): AnyStateSync {
+function archived(strategy: AnyStateSync, archive: ChunkArchive): AnyStateSync {
   const method = `withArchive of ${strategy.name}`;
   const result = synchronous(strategy.withArchive?.(archive), method) ?? strategy;
   const identityOf = ({ name, signature, wireVersions }: AnyStateSync): string =>

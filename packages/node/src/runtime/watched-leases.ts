@@ -1,8 +1,8 @@
 import type {
+  ChunkName,
   Clock,
   Cursor,
   Manifest,
-  PartName,
   SmaltiError,
   SnapshotLease,
   SnapshotStore,
@@ -12,7 +12,7 @@ import type { KvLease } from '../service/kv-checkpoints.ts';
 
 /** A checkpoint lease and its expiry time, in milliseconds of the monotonic clock. */
 interface Held {
-  readonly root: PartName | null;
+  readonly root: ChunkName | null;
   until: number;
 }
 
@@ -20,7 +20,7 @@ interface Held {
 export class WatchedLeases implements SnapshotStore {
   readonly descriptor;
   readonly durable: boolean;
-  declare readonly getNow?: (name: PartName) => Uint8Array | null;
+  declare readonly getNow?: (name: ChunkName) => Uint8Array | null;
   readonly #store: SnapshotStore;
   readonly #clock: Pick<Clock, 'now'>;
   readonly #held = new Set<Held>();
@@ -43,15 +43,15 @@ export class WatchedLeases implements SnapshotStore {
     return this.#store.manifests();
   }
 
-  has(name: PartName): boolean {
+  has(name: ChunkName): boolean {
     return this.#store.has(name);
   }
 
-  get(name: PartName, done: StoreCallback<Uint8Array | null>): void {
+  get(name: ChunkName, done: StoreCallback<Uint8Array | null>): void {
     this.#store.get(name, done);
   }
 
-  put(parts: ReadonlyMap<PartName, Uint8Array>, done: StoreCallback): void {
+  put(parts: ReadonlyMap<ChunkName, Uint8Array>, done: StoreCallback): void {
     this.#store.put(parts, done);
   }
 
@@ -63,7 +63,7 @@ export class WatchedLeases implements SnapshotStore {
     this.#store.drop(anchor, done);
   }
 
-  lease(root: PartName | null, untilMs: number): SnapshotLease {
+  lease(root: ChunkName | null, untilMs: number): SnapshotLease {
     this.#forgetEnded();
     const lease = this.#store.lease(root, untilMs);
     const held: Held = { root, until: untilMs };

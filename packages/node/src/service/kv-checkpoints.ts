@@ -1,9 +1,9 @@
-import type { Clock, Hasher, PartName, SnapshotStore } from '@smalti/core';
+import type { ChunkName, Clock, Hasher, SnapshotStore } from '@smalti/core';
 
 /** A lease that retains checkpoint chunks: for a local or remote sync session, a backup being read, or a checkpoint being written. */
 export interface KvLease {
   /** The chunks reachable from this root are retained. If it is null, the chunks stored during the lease are retained. */
-  readonly root: PartName | null;
+  readonly root: ChunkName | null;
   /** The time until the lease ends, unless it is renewed. */
   readonly leftMs: number;
 }

@@ -1,5 +1,5 @@
 import type { ArchiveUploader, Upload } from '@smalti/backup';
-import { cursor, type Manifest, type PartName, silentLogger } from '@smalti/core';
+import { type ChunkName, cursor, type Manifest, silentLogger } from '@smalti/core';
 import type { Platform } from '@smalti/raft';
 import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
@@ -97,7 +97,7 @@ class Bench {
     this.#times.set(this.written, this.#ports.clock.wallNow());
     this.manifests.push({
       anchor: cursor(1, this.written),
-      root: '' as PartName,
+      root: '' as ChunkName,
       format: 1,
       bytes: 1,
       agreed,

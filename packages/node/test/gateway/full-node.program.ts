@@ -4,7 +4,7 @@
  */
 import { silentLogger } from '@smalti/core';
 import {
-  isQueryNumber,
+  isQueryOpcode,
   type KvCommand,
   type KvResult,
   type KvStep,
@@ -169,7 +169,7 @@ function* cases(): Iterable<{ step: KvStep; isCommand: boolean; isStep: boolean 
     for (const each of all)
       yield {
         step: { op, ...each } as KvStep,
-        isCommand: !isQueryNumber(number),
+        isCommand: !isQueryOpcode(number),
         isStep: step !== false,
       };
   }

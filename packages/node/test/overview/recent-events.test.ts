@@ -1,5 +1,5 @@
 import { cursor, toIndex, toPeerId } from '@smalti/core';
-import type { GroupEvent, GroupNews } from '@smalti/raft';
+import type { GroupEvent, GroupEventBody } from '@smalti/raft';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { RecentEvents } from '../../src/overview/recent-events.ts';
 import { CommandTimes } from '../../src/service/command-times.ts';
@@ -9,7 +9,7 @@ let now: number;
 let sources: Record<string, number>;
 let events: RecentEvents;
 
-const happens = (news: GroupNews) => events.onGroupEvent({ ...news, time: now });
+const happens = (news: GroupEventBody) => events.onGroupEvent({ ...news, time: now });
 
 beforeEach(() => {
   now = 1_000;

@@ -1,4 +1,4 @@
-import type { PartArchive } from '@smalti/core';
+import type { ChunkArchive } from '@smalti/core';
 import { logReplay } from '@smalti/log-replay';
 import { expect, it } from 'vitest';
 import { NodePlugins } from '../../src/plugins/node-plugins.ts';
@@ -9,7 +9,7 @@ it.each([
   [() => ({ ...logReplay(), name: 'other' }), 'an object, but must return a strategy with the same name'],
 ])('a wrong result of withArchive is refused (%#)', (withArchive, text) => {
   const plugins = new NodePlugins({ strategies: [{ ...logReplay(), withArchive } as never] });
-  expect(() => strategies(plugins, 'auto', {} as PartArchive)).toThrow(
+  expect(() => strategies(plugins, 'auto', {} as ChunkArchive)).toThrow(
     `withArchive of log-replay returned ${text}`,
   );
 });

@@ -1,4 +1,4 @@
-import { checkedSnapshotStore, nameOfPart, type SnapshotStore } from '@smalti/core';
+import { checkedSnapshotStore, nameOfChunk, type SnapshotStore } from '@smalti/core';
 import { nodePlatform } from '@smalti/platform-node';
 import { MemorySnapshotStore } from '@smalti/storage-memory';
 import { describe, expect, it } from 'vitest';
@@ -47,7 +47,7 @@ describe.each([
   it('has getNow only if the store has it', () => {
     const store = new MemorySnapshotStore(nodePlatform());
     const bytes = Uint8Array.of(1, 2, 3);
-    const name = nameOfPart(bytes, nodePlatform().hasher);
+    const name = nameOfChunk(bytes, nodePlatform().hasher);
     store.data.parts.set(name, bytes);
     expect([wrap(store).getNow?.(name), wrap(store).getNow?.(ROOT)]).toEqual([bytes, null]);
     expect('getNow' in wrap(Object.assign(store, { getNow: undefined }))).toBe(false);

@@ -6,8 +6,8 @@ import { type DiskCallback, DiskError, type DiskLock } from '@smalti/core';
 import { toDiskError } from './disk-errors.ts';
 import { lockFile } from './file-lock.ts';
 import { PRIVATE_FILE } from './private-modes.ts';
+import { retryFileCall } from './retry.ts';
 import { isSocketHeld, lockSocket, type SocketLock } from './socket-lock.ts';
-import { retryFileCall } from './until-granted.ts';
 
 /*
  * A directory lock consists of two locks, acquired in this order and released in reverse:

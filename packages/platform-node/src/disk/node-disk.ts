@@ -15,9 +15,9 @@ import { isLockFile, lockDirectory } from './directory-lock.ts';
 import { toDiskError, toSyncError } from './disk-errors.ts';
 import { warnIfExposed } from './exposed-files.ts';
 import { NodeFile, type SyncMode } from './node-file.ts';
+import { OverlayDisk } from './overlay-disk.ts';
 import { PRIVATE_FILE, PRIVATE_FOLDER } from './private-modes.ts';
-import { type SystemCall, untilGranted } from './until-granted.ts';
-import { UntouchedDisk } from './untouched-disk.ts';
+import { retryTemporaryErrors, type SystemCall } from './retry.ts';
 
 /** The options of {@link openDisk}. */
 export interface NodeDiskOptions {
@@ -60,7 +60,7 @@ export async function openDisk(directory: string, options: NodeDiskOptions = {})
   if (readOnly === false) return new NodeDisk(location, sync, 'r+');
   const disk = new NodeDisk(location, sync, 'r');
   if (readOnly === 'shared') disk.lock = lockNothing;
-  return new UntouchedDisk(disk, wasRead);
+  return new OverlayDisk(disk, wasRead);
 }
 
 function lockNothing(_path: string, done: DiskCallback<DiskLock>): void {
@@ -84,7 +84,7 @@ class NodeDisk implements Disk {
 
   open(path: string, mode: OpenMode, done: DiskCallback<DiskFile>): void {
     const at = this.#at(path);
-    untilGranted<number>(
+    retryTemporaryErrors<number>(
       (opened) => fs.open(at, mode === 'create' ? 'wx+' : this.#existing, PRIVATE_FILE, opened),
       (error, descriptor) => {
         if (error === null) done(null, new NodeFile(path, descriptor, this.#mode));
@@ -100,7 +100,7 @@ class NodeDisk implements Disk {
 
   list(path: string, done: DiskCallback<readonly string[]>): void {
     const at = this.#at(path);
-    untilGranted<string[]>(
+    retryTemporaryErrors<string[]>(
       (read) => fs.readdir(at, read),
       (error, names) => {
         if (error === null)
@@ -122,7 +122,7 @@ class NodeDisk implements Disk {
 
   syncDirectory(path: string, done: DiskCallback): void {
     const at = this.#at(path);
-    untilGranted<number>(
+    retryTemporaryErrors<number>(
       (opened) => fs.open(at, 'r', opened),
       (openError, descriptor) => {
         if (openError !== null) {
@@ -160,7 +160,7 @@ class NodeDisk implements Disk {
 }
 
 function change(path: string, call: SystemCall<void>, done: DiskCallback): void {
-  untilGranted(call, (error) => done(error === null ? null : toDiskError(error, path)));
+  retryTemporaryErrors(call, (error) => done(error === null ? null : toDiskError(error, path)));
 }
 
 /** Creates a directory durably, by syncing the parent of each new directory. */

@@ -1,8 +1,8 @@
 import * as fs from 'node:fs';
 import { type DiskCallback, DiskError, type DiskFile } from '@smalti/core';
 import { isResourceError, toDiskError, toSyncError } from './disk-errors.ts';
+import { retryTemporaryErrors } from './retry.ts';
 import { SyncedWriter } from './synced-writer.ts';
-import { untilGranted } from './until-granted.ts';
 
 /** How `writeAndSync` waits for the device: see `NodeDiskOptions.sync`. */
 export type SyncMode = 'pool' | 'inline';
@@ -41,7 +41,7 @@ export class NodeFile implements DiskFile {
     if (finished === null) return;
     const bytes = new Uint8Array(length);
     const read = (at: number): void => {
-      untilGranted<number>(
+      retryTemporaryErrors<number>(
         (done) => fs.read(this.#descriptor, bytes, at, length - at, offset + at, done),
         (error, count) => {
           if (error !== null) finished(toDiskError(error, this.path), bytes);
@@ -158,7 +158,7 @@ export class NodeFile implements DiskFile {
       onWritten(error);
     };
     const write = (at: number): void => {
-      untilGranted<number>(
+      retryTemporaryErrors<number>(
         (written) => fs.write(this.#descriptor, bytes, at, bytes.length - at, offset + at, written),
         (error, count) => {
           if (error !== null) done(toDiskError(error, this.path));

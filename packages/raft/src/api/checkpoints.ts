@@ -1,10 +1,10 @@
-import type { Cursor, Incarnation, Index, Manifest, PartName, PeerId } from '@smalti/core';
+import type { ChunkName, Cursor, Incarnation, Index, Manifest, PeerId } from '@smalti/core';
 
 /** A checkpoint that is agreed and completely stored on this node. */
 export interface TakenCheckpoint {
   /** The entry at which the state was captured. */
   readonly marker: Cursor;
-  readonly root: PartName;
+  readonly root: ChunkName;
 }
 
 /** The checkpoints of a group on this node. */
@@ -28,7 +28,7 @@ export interface Checkpoints {
  */
 export interface DivergedStateSaver {
   /** The root hashes whose `save` an earlier process began and did not finish. Read once, when the group starts. */
-  readonly interrupted: readonly PartName[];
+  readonly interrupted: readonly ChunkName[];
   /** A message for operators about saved states or a failing save, or null. The status shows it. */
   readonly alarm: string | null;
   /**
@@ -40,13 +40,13 @@ export interface DivergedStateSaver {
 }
 
 /** The stages of a checkpoint, as reported in events. */
-export type CheckpointNews =
+export type CheckpointEvent =
   /** A majority computed the same root hash. */
-  | { readonly stage: 'agreed'; readonly marker: Cursor; readonly root: PartName }
+  | { readonly stage: 'agreed'; readonly marker: Cursor; readonly root: ChunkName }
   /** An alarm: no majority has the same root hash, or too few members completed the checkpoint. */
   | { readonly stage: 'disputed' | 'abandoned'; readonly marker: Cursor }
   /** An alarm: this node's state differs from the majority's. The node rejects calls until it is repaired. */
-  | { readonly stage: 'diverged'; readonly marker: Cursor; readonly root: PartName; readonly own: PartName }
+  | { readonly stage: 'diverged'; readonly marker: Cursor; readonly root: ChunkName; readonly own: ChunkName }
   /** This node's state matches the majority's again. */
   | { readonly stage: 'repaired' };
 
@@ -55,7 +55,7 @@ export interface CheckpointStatus {
   /** The checkpoints on this node's disk, oldest first. */
   readonly kept: readonly Manifest[];
   /** The checkpoint marker entry that awaits agreement, with this node's root hash once that hash is computed. */
-  readonly open: { readonly marker: Cursor; readonly own: PartName | null } | null;
+  readonly open: { readonly marker: Cursor; readonly own: ChunkName | null } | null;
   /** The checkpoint that is being chunked, and the bytes of state processed so far. */
   readonly cutting: { readonly marker: Cursor; readonly bytes: number } | null;
   /** The checkpoint marker entry whose state snapshot is waiting to be chunked. */
@@ -92,5 +92,5 @@ export interface PagingStatus {
 export interface RootReport {
   readonly id: PeerId;
   readonly incarnation: Incarnation;
-  readonly root: PartName;
+  readonly root: ChunkName;
 }

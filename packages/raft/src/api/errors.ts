@@ -100,7 +100,7 @@ export function unanswered(awaited: string, why: SmaltiError | null): GroupError
   return new GroupError('TIMEOUT', text, { retryable: true, cause: why ?? undefined, details });
 }
 
-export function notYet(timeoutMs: number, why: SmaltiError | null): GroupError {
+export function notYetError(timeoutMs: number, why: SmaltiError | null): GroupError {
   return because('TIMEOUT', `timed out after ${timeoutMs} ms waiting for the condition`, 'none', why);
 }
 
@@ -126,7 +126,7 @@ export function readOvertaken(): GroupError {
 }
 
 /** The command's outcome was requested before the command arrived. That request consumed the command's sequence number. */
-export function filled(id: CommandId | null): GroupError {
+export function sequenceConsumed(id: CommandId | null): GroupError {
   const text = `sequence number ${id?.sequence} of the client session was cancelled before this command arrived: it was not applied`;
   return commandError('OVERTAKEN', text, 'not-applied', id);
 }
@@ -149,7 +149,7 @@ export function outOfOrder(next: number, outcome: Outcome, id: CommandId | null)
 }
 
 /** An outcome was requested for a sequence number that the session's handle has not assigned yet. */
-export function notGiven(last: number, id: CommandId): GroupError {
+export function sequenceUnassigned(last: number, id: CommandId): GroupError {
   const text = `no command has sequence number ${id.sequence} in the client session: the last one is ${last}`;
   return commandError('OUT_OF_ORDER', text, 'unknown', id);
 }
@@ -332,7 +332,7 @@ export function stopped(cause: SmaltiError, outcome: Outcome, id: CommandId | nu
 }
 
 /** The caller aborted a wait on the group. */
-export function gaveUp(why: SmaltiError | null): GroupError {
+export function waitAborted(why: SmaltiError | null): GroupError {
   return because('ABORTED', 'the wait was aborted by its caller', 'none', why);
 }
 

@@ -9,12 +9,12 @@ import type {
   SyncProgress,
   Term,
 } from '@smalti/core';
-import type { CheckpointNews } from './checkpoints.ts';
+import type { CheckpointEvent } from './checkpoints.ts';
 import type { Role } from './options.ts';
 import type { SkippedCommand } from './skips.ts';
 
 /** The stages of catching up on this node, as reported in events. */
-export type CatchUpNews =
+export type CatchUpEvent =
   /** A strategy has started, because this node lacks committed entries that the leader does not have in memory. */
   | {
       readonly stage: 'opened';
@@ -35,7 +35,7 @@ export type CatchUpNews =
   | { readonly stage: 'ended'; readonly strategy: string };
 
 /** An event of a group on this node that may interest an operator. */
-export type GroupNews =
+export type GroupEventBody =
   /** This node's role or term changed. */
   | { readonly type: 'role'; readonly role: Role; readonly term: Term }
   /** The leader known to this node changed, possibly to none. */
@@ -67,9 +67,9 @@ export type GroupNews =
       readonly outgoing: readonly Member[];
     }
   /** This node is fetching missing entries or a checkpoint; see `stage`. */
-  | ({ readonly type: 'catch-up' } & CatchUpNews)
+  | ({ readonly type: 'catch-up' } & CatchUpEvent)
   /** A checkpoint was agreed or failed, or this node's state diverged or was repaired; see `stage`. */
-  | ({ readonly type: 'checkpoint' } & CheckpointNews)
+  | ({ readonly type: 'checkpoint' } & CheckpointEvent)
   /** The state machine failed, so this node applies no more entries. */
   | { readonly type: 'machine-failed'; readonly error: SmaltiError }
   /** A command is skipped permanently. Each node emits this once, and again after a restart. */
@@ -90,7 +90,7 @@ export type GroupNews =
 
 /** An event from `group.events()`. */
 export type GroupEvent =
-  | (GroupNews & {
+  | (GroupEventBody & {
       /** The time on the node's wall clock, in milliseconds since 1970. */
       readonly time: number;
     })

@@ -24,12 +24,12 @@ import type {
 import type { AnyStateSync } from '../catch-up/strategy-codecs.ts';
 import type { Members } from '../members/members.ts';
 import type { MembershipPolicy } from '../members/policy.ts';
+import type { AdminOperation } from './admin-operations.ts';
 import type { CheckpointOptions, CheckpointOwner } from './checkpoint-options.ts';
 import type { Checkpoints } from './checkpoints.ts';
 import type { EventOptions, GroupEvent } from './events.ts';
 import type { GroupMemory } from './memory.ts';
 import type { CallOptions, Limits, Platform, ReadOptions, Timing } from './options.ts';
-import type { Order } from './orders.ts';
 import type { CommandPreparer } from './preparer.ts';
 import type { GroupQuestions } from './questions.ts';
 import type { RestoreRecord } from './restore-record.ts';
@@ -41,11 +41,11 @@ import type { When } from './when.ts';
 /** A metrics port that can also observe groups, so that it can read their status on demand. */
 export interface GroupMeter extends Meter {
   /** Called once for each group that this node joins, before `join` resolves. It must not throw. */
-  joined?(group: MeasuredGroup): void;
+  joined?(group: GroupStatusSource): void;
 }
 
 /** The part of a group that a {@link GroupMeter} may use. Its events end when the group ends. */
-export type MeasuredGroup = Pick<Group<never, never, never>, 'status' | 'events' | 'when'>;
+export type GroupStatusSource = Pick<Group<never, never, never>, 'status' | 'events' | 'when'>;
 
 /** Options for `createNode`. */
 export interface NodeOptions {
@@ -156,7 +156,7 @@ export interface JoinOptions<Command, Query, Result> {
    * its result. On the leader it also receives changes made by the policy, and changes that nodes request for themselves, such as
    * joining. It is called once per operation, even if this node has been removed by then, and must not throw.
    */
-  readonly ordered?: (order: Order) => void;
+  readonly ordered?: (order: AdminOperation) => void;
   /**
    * Makes this node create a cluster with its `peers`, or alone if it lists no others. Without this option, nodes that list the same
    * peers bootstrap together. The option has no effect once a cluster has this node as a member, even if the node's directory is empty.
@@ -167,7 +167,7 @@ export interface JoinOptions<Command, Query, Result> {
    * and again when it has become an initial member. It logs the reason, but neither waits for it nor refuses to bootstrap. Default: none.
    */
   readonly bootstrapWarning?: () => Promise<string | null>;
-  /** Marks this node as the first one of a cluster from `foundFrom` or `foundFromRemains`, so that its `peers` join it. Default: none. */
+  /** Marks this node as the first one of a cluster from `bootstrapFromCheckpoint` or `bootstrapFromSurvivor`, so that its `peers` join it. Default: none. */
   readonly restored?: RestoreRecord;
   /**
    * Lets a restarted node campaign without waiting for an election timeout. This applies if its log lists it as the only member, and it has

@@ -1,8 +1,8 @@
 import type { Cursor, PeerId } from '@smalti/core';
-import type { OrderOptions } from './orders.ts';
+import type { AdminOperationOptions } from './admin-operations.ts';
 
 /** Options for `Group.skip`. */
-export interface SkipOptions extends OrderOptions {
+export interface SkipOptions extends AdminOperationOptions {
   /** The operator's reason, which is stored in the log and reported on every node. 1 to 1,024 bytes of UTF-8. */
   readonly reason: string;
 }

@@ -12,7 +12,7 @@ export type BeforeAppend = (envelope: Uint8Array, from: MemberKey | null) => Uin
 /**
  * Rejects forwarded commands that cannot be decoded, since they would fail every replica. Local commands were checked when they were sent.
  */
-export function onlyReadable({
+export function rejectUndecodable({
   commands,
 }: Pick<StateMachine<unknown, unknown, unknown>, 'commands'>): BeforeAppend {
   return (envelope, from) => {

@@ -7,7 +7,7 @@ import {
   type SessionPlace,
   sessionKeyOf,
 } from '@smalti/core';
-import { notGiven } from '../api/errors.ts';
+import { sequenceUnassigned } from '../api/errors.ts';
 
 /**
  * If a caller got an unknown outcome, its command's result is kept until the caller requests the outcome, or until this many later
@@ -184,7 +184,7 @@ export class OpenSessions {
    */
   checkGiven(id: CommandId): void {
     const own = this.#sessions.get(sessionKeyOf(id.session));
-    if (own instanceof OwnSession && id.sequence > own.last) throw notGiven(own.last, id);
+    if (own instanceof OwnSession && id.sequence > own.last) throw sequenceUnassigned(own.last, id);
   }
 
   delete(key: SessionKey): void {

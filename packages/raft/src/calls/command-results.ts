@@ -8,7 +8,7 @@ import {
   type SessionVerdict,
   type SmaltiError,
 } from '@smalti/core';
-import { filled, outOfOrder, rejected, replyGone, unreadableResult } from '../api/errors.ts';
+import { outOfOrder, rejected, replyGone, sequenceConsumed, unreadableResult } from '../api/errors.ts';
 import { repliedResults } from '../machine/handed-out.ts';
 import { type CommandResult, idOf, type Request, type Settlement } from './request.ts';
 
@@ -27,7 +27,10 @@ export function endOf(request: Request, result: CommandResult): RequestEnd {
       return { error: unreadableResult(result.cause, idOf(request)), settlement: null };
     case 'filled':
       // For a `Group.outcome` request, this result is not an error: it means that the command was not applied.
-      return { error: request.kind.type === 'fill' ? null : filled(idOf(request)), settlement: null };
+      return {
+        error: request.kind.type === 'fill' ? null : sequenceConsumed(idOf(request)),
+        settlement: null,
+      };
     case 'gone':
       return { error: replyGone(idOf(request)), settlement: null };
     case 'out-of-order': {
@@ -54,7 +57,7 @@ function endOfApplied(at: Cursor, results: readonly unknown[]): RequestEnd {
  * Looks up a sequence number's result in the session table. Returns null if the number is unused, and undefined if the session is
  * unknown.
  */
-export function resultIn(
+export function lookUpResult(
   sessions: SessionTable,
   key: SessionKey,
   sequence: number,
@@ -62,11 +65,11 @@ export function resultIn(
 ): CommandResult | null | undefined {
   const verdict = sessions.look(key, sequence);
   if (verdict.type === 'unknown') return undefined;
-  return verdict.type === 'out-of-order' ? null : resultBy(verdict, results);
+  return verdict.type === 'out-of-order' ? null : resultOfVerdict(verdict, results);
 }
 
 /** Converts the session table's verdict for a known session into a result. */
-export function resultBy(
+export function resultOfVerdict(
   verdict: Exclude<SessionVerdict, { type: 'unknown' }>,
   codec: Codec<unknown>,
 ): CommandResult | null {

@@ -28,11 +28,11 @@ import type { HandleCalls } from './handle-calls.ts';
 import {
   type CommandResult,
   ENVELOPE_BYTES,
+  encodePlainRun,
+  encodeSessionRun,
   idOf,
-  numberedOf,
   outcomeOf,
   outcomeOfUnknown,
-  plainOf,
   Request,
   type RequestKind,
   type Settle,
@@ -215,7 +215,7 @@ export class Commands {
   /** Returns an envelope for a command whose result no caller waits for. */
   stray(command: Uint8Array): Uint8Array {
     this.#numbers += 1;
-    return plainOf(this.origin, this.#numbers, [command])[0] as Uint8Array;
+    return encodePlainRun(this.origin, this.#numbers, [command])[0] as Uint8Array;
   }
 
   /** Returns a new random session key. */
@@ -338,7 +338,7 @@ export class Commands {
   /** Assigns a request's sequence number when it is first dequeued. @returns the payloads of its entries. */
   #number(request: Request): readonly Uint8Array[] {
     const { kind, commands, calls } = request;
-    if (kind.type === 'feed') return plainOf(this.origin, request.number, commands);
+    if (kind.type === 'feed') return encodePlainRun(this.origin, request.number, commands);
     if (kind.type === 'close') return [encodeEnvelope(kind)];
     if (kind.type === 'given' || kind.type === 'fill') {
       const { session: name, sequence } = kind.id;
@@ -347,14 +347,14 @@ export class Commands {
       const place = { session: session.key, sequence };
       if (kind.type === 'fill')
         return [encodeEnvelope({ type: 'fill', ...place, through: 0, opening: kind.opening })];
-      return numberedOf({ ...place, through: kind.through, opening: null }, commands, this.#envelopes);
+      return encodeSessionRun({ ...place, through: kind.through, opening: null }, commands, this.#envelopes);
     }
     invariant(calls !== null, 'a handle gives its commands their numbers');
     const { clock } = this.#context.platform;
     const own = calls.session.at((clock.continuous ?? clock).now(), this.#begin);
     const place = own.next();
     this.#wait(request, own, place.sequence);
-    return numberedOf(place, commands, this.#envelopes);
+    return encodeSessionRun(place, commands, this.#envelopes);
   }
 
   /** Starts a new session for a handle, replacing `instead`. */

@@ -143,7 +143,11 @@ export const ENVELOPE_BYTES = 24;
 const CARRIED_ENVELOPE_BYTES = 64;
 
 /** Encodes a run of commands without a session, identified by origin and request number. */
-export function plainOf(origin: string, request: number, commands: readonly Uint8Array[]): Uint8Array[] {
+export function encodePlainRun(
+  origin: string,
+  request: number,
+  commands: readonly Uint8Array[],
+): Uint8Array[] {
   const of = commands.length;
   return commands.map((command, part) =>
     encodeEnvelope({ type: 'plain', origin, request, part, of, command }),
@@ -155,7 +159,7 @@ export function plainOf(origin: string, request: number, commands: readonly Uint
  *
  * @param writer the shared buffer for small commands.
  */
-export function numberedOf(
+export function encodeSessionRun(
   { session, sequence, through, opening }: SessionPlace,
   commands: readonly Uint8Array[],
   writer: ByteWriter,

@@ -30,11 +30,11 @@ export class SessionBarriers {
     const barrier = this.#barriers.get(calls);
     if (barrier === undefined) {
       if (request.unprepared)
-        this.#barriers.set(calls, { session: sessionOf(request), ahead: new Set([request]), held: [] });
+        this.#barriers.set(calls, { session: barrierKeyOf(request), ahead: new Set([request]), held: [] });
       return false;
     }
     const isHeld =
-      /* mark: other-session-waits */ barrier.held.length > 0 || barrier.session !== sessionOf(request);
+      /* mark: other-session-waits */ barrier.held.length > 0 || barrier.session !== barrierKeyOf(request);
     if (isHeld) barrier.held.push(request);
     else barrier.ahead.add(request);
     return isHeld;
@@ -51,6 +51,6 @@ export class SessionBarriers {
   }
 }
 
-function sessionOf({ kind }: Request): string {
+function barrierKeyOf({ kind }: Request): string {
   return 'id' in kind ? kind.id.session : kind.type;
 }

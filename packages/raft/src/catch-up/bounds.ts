@@ -20,7 +20,7 @@ export const MESSAGE_OVERHEAD_BYTES = 256;
 export const MAX_APPENDS = 1024;
 export const MAX_APPEND_BYTES = 64 * 1024 * 1024;
 /** The maximum number of pending chunk reads per sync provider or session. It exceeds the number of chunks in one reply to a peer. */
-export const MAX_PART_READS = 256;
+export const MAX_CHUNK_READS = 256;
 /** The maximum number of pending chunk writes per session. */
 export const MAX_PUTS = 64;
 /** The maximum bytes of a session's pending chunk writes. */

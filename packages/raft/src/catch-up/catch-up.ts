@@ -17,7 +17,7 @@ import type { AnyStateSync, StrategyCodecs } from './strategy-codecs.ts';
 import type { SyncCounters, SyncStatus } from './sync-status.ts';
 
 /** A sync strategy with its codecs. */
-export interface Way {
+export interface StrategyWithCodecs {
   readonly strategy: AnyStateSync;
   readonly codecs: StrategyCodecs;
 }
@@ -37,13 +37,13 @@ interface Episode {
  */
 export class CatchUp {
   readonly #host: HostContext;
-  readonly #ways: readonly Way[];
+  readonly #ways: readonly StrategyWithCodecs[];
   readonly #stallMs: number;
   readonly #counters: SyncCounters;
   #episode: Episode | null = null;
   #session: HostedSession | null = null;
   /** The strategies in the order in which the current round tries them. */
-  #order: readonly Way[] = [];
+  #order: readonly StrategyWithCodecs[] = [];
   /** The next strategy to try, and whether it is due. */
   #next = 0;
   #due = false;
@@ -53,7 +53,12 @@ export class CatchUp {
   #leader: PeerId | null = null;
   #failure: SyncStatus['failure'] = null;
 
-  constructor(host: HostContext, ways: readonly Way[], stallMs: number, counters: SyncCounters) {
+  constructor(
+    host: HostContext,
+    ways: readonly StrategyWithCodecs[],
+    stallMs: number,
+    counters: SyncCounters,
+  ) {
     this.#host = host;
     this.#ways = ways;
     this.#stallMs = stallMs;
@@ -150,7 +155,8 @@ export class CatchUp {
       this.#pause = port.platform.clock.setTimer(heartbeatMs, () => this.#begin(waitedMs + heartbeatMs));
       return;
     }
-    const isServed = ({ codecs }: Way): number => Number(peers.serving(codecs.offer).length > 0);
+    const isServed = ({ codecs }: StrategyWithCodecs): number =>
+      Number(peers.serving(codecs.offer).length > 0);
     this.#order = this.#ways.toSorted((a, b) => isServed(b) - isServed(a));
     this.#next = 0;
     this.#due = this.#ways.length > 0;
@@ -199,9 +205,9 @@ export class CatchUp {
    * Only the leader is certain to have the missing data. The other peers that serve a strategy may lag as well, may have been removed
    * from the group, or may restart without the strategy.
    */
-  #hasFallback(current: Way): boolean {
+  #hasFallback(current: StrategyWithCodecs): boolean {
     const leader = this.#lastKnownLeader();
-    const leaderServes = ({ codecs }: Way): boolean =>
+    const leaderServes = ({ codecs }: StrategyWithCodecs): boolean =>
       this.#host.peers.serving(codecs.offer).some(({ id }) => id === leader);
     return !leaderServes(current) && this.#order.slice(this.#next).some(leaderServes);
   }

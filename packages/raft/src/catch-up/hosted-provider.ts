@@ -21,7 +21,7 @@ import type { AnyStateSync, StrategyCodecs } from './strategy-codecs.ts';
 import { isPromise, StrategyInstance, THREW } from './strategy-instance.ts';
 
 /** Receives the messages that a sync provider does not consume. */
-export interface ProviderSurroundings {
+export interface ProviderHost {
   handedBack(message: unknown, sender: PeerId, bytes: number): void;
   unreadable(sender: PeerId): void;
   /** Counts a dropped message. */
@@ -39,7 +39,7 @@ export class HostedProvider {
   readonly instance: StrategyInstance;
   readonly #host: HostContext;
   readonly #codecs: StrategyCodecs;
-  readonly #surroundings: ProviderSurroundings;
+  readonly #surroundings: ProviderHost;
   readonly #context: SyncProviderContext<AnyStateMachine, unknown>;
   readonly #provider: SyncProvider<never, unknown>;
   /** The optional methods that the provider has. They are looked up once, because a getter would run strategy code. */
@@ -50,12 +50,7 @@ export class HostedProvider {
   #snapshot: CheckedSnapshot | null = null;
 
   /** @throws any error from `createProvider`, or SmaltiError `PLUGIN_MISMATCH` if it returns no provider. */
-  constructor(
-    strategy: AnyStateSync,
-    codecs: StrategyCodecs,
-    host: HostContext,
-    surroundings: ProviderSurroundings,
-  ) {
+  constructor(strategy: AnyStateSync, codecs: StrategyCodecs, host: HostContext, surroundings: ProviderHost) {
     this.#host = host;
     this.#codecs = codecs;
     this.#surroundings = surroundings;

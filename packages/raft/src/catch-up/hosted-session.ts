@@ -9,7 +9,7 @@ import type {
   SmaltiError,
   SnapshotWriter,
   StoreCallback,
-  SyncFarewell,
+  SyncCloseContext,
   SyncProgress,
   SyncSession,
   SyncSessionContext,
@@ -32,7 +32,7 @@ import type { SyncCounters, SyncStatus } from './sync-status.ts';
 export type SessionEnding = { readonly done: Cursor } | { readonly failed: SmaltiError };
 
 /** A session's interface to the catch-up episode that started it. */
-export interface SessionSurroundings {
+export interface SessionHost {
   readonly stallMs: number;
   /** Replaces `stallMs` while `hasFallback` returns true. */
   readonly fallbackMs: number;
@@ -59,7 +59,7 @@ export class HostedSession {
   readonly #engineSession: EngineSession;
   readonly #context: SyncSessionContext<AnyStateMachine, unknown>;
   readonly #requests: SessionRequests;
-  readonly #surroundings: SessionSurroundings;
+  readonly #surroundings: SessionHost;
   readonly #stall: StallTimer;
   /** The timer that ends a sync session that reports progress but stores no missing data. */
   readonly #credit: StallTimer;
@@ -78,7 +78,7 @@ export class HostedSession {
     codecs: StrategyCodecs,
     engineSession: EngineSession,
     host: HostContext,
-    surroundings: SessionSurroundings,
+    surroundings: SessionHost,
   ) {
     const { port } = host;
     const { clock } = port.platform;
@@ -188,10 +188,10 @@ export class HostedSession {
         if (anchor?.root === root) next = anchor;
       },
       read: () => this.#engineSession.progressed(),
-      putting: (parts) => {
+      putting: (chunks) => {
         if (next !== null) this.#expected = this.#engineSession.expect(next);
         next = null;
-        this.#expected?.came(parts);
+        this.#expected?.came(chunks);
       },
       stored: (isFresh) => {
         if (isFresh) this.#progressed();
@@ -203,7 +203,7 @@ export class HostedSession {
   /** Creates the strategy's session. Called once, before any other method. */
   begin(strategy: AnyStateSync, position: Cursor, leaderCommit: Index, entries: readonly Entry[]): void {
     const session = this.#instance.call('createSession', () =>
-      sessionOf(strategy.createSession(this.#context, position, leaderCommit, entries)),
+      checkedSession(strategy.createSession(this.#context, position, leaderCommit, entries)),
     );
     if (session === THREW) return;
     this.#session = session;
@@ -340,7 +340,7 @@ export class HostedSession {
     const session = this.#session;
     const { gate, peers } = this.#host;
     let isValid = true;
-    const closeContext: SyncFarewell<unknown> = Object.freeze({
+    const closeContext: SyncCloseContext<unknown> = Object.freeze({
       sendTo: (peer: PeerId, message: unknown) => {
         if (!isValid) throw revoked(this.#codecs.name, 'session', 'sendTo');
         return gate.use(() => peers.send(this.#codecs, peer, message, 'session'));
@@ -354,7 +354,7 @@ export class HostedSession {
 }
 
 /** Validates the result of `createSession`. A promise is passed through, for `StrategyInstance.call` to reject. */
-function sessionOf(value: SyncSession<never, unknown>): SyncSession<never, unknown> {
+function checkedSession(value: SyncSession<never, unknown>): SyncSession<never, unknown> {
   if (isPromise(value)) return value;
   if (typeof value?.poll === 'function' && typeof value.receive === 'function') return value;
   throw new TypeError('it returned no session');

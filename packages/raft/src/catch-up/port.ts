@@ -1,6 +1,7 @@
 import type {
   Anchor,
   AnyStateMachine,
+  ChunkName,
   Cursor,
   Entry,
   EntryDraft,
@@ -9,7 +10,6 @@ import type {
   Index,
   LogView,
   NetworkId,
-  PartName,
   PeerId,
   PeerIdentity,
   SmaltiError,
@@ -57,7 +57,7 @@ export interface EngineSession {
 /** A checkpoint that is loaded while its chunks are fetched. */
 export interface ExpectedCheckpoint {
   /** Receives chunks that are being written to the store. */
-  came(parts: ReadonlyMap<PartName, Uint8Array>): void;
+  came(chunks: ReadonlyMap<ChunkName, Uint8Array>): void;
   /** Signals that a write to the store has completed. */
   stored(): void;
   /** Signals that no more chunks will arrive. */

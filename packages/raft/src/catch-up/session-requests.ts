@@ -4,7 +4,7 @@ import {
   type Index,
   type SmaltiError,
   type StoreCallback,
-  toPartName,
+  toChunkName,
 } from '@smalti/core';
 import { MAX_APPEND_BYTES, MAX_APPENDS } from './bounds.ts';
 import { refused } from './errors.ts';
@@ -127,7 +127,7 @@ export class SessionRequests {
     if (this.#isInstalling) return 'an install is already in progress';
     let anchor: Anchor;
     try {
-      anchor = { at: this.#writes.cursor(given?.at, 'install'), root: toPartName(String(given?.root)) };
+      anchor = { at: this.#writes.cursor(given?.at, 'install'), root: toChunkName(String(given?.root)) };
     } catch (error) {
       return error instanceof RangeError ? error.message : (error as SmaltiError);
     }

@@ -1,13 +1,13 @@
 import {
-  type PartName,
+  type ChunkName,
   type SmaltiError,
   type SnapshotStore,
   type SnapshotView,
   type SnapshotWriter,
   type StoreCallback,
-  toPartName,
+  toChunkName,
 } from '@smalti/core';
-import { MAX_LEASE_MS, MAX_LEASES, MAX_PART_READS, MAX_PUT_BYTES, MAX_PUTS } from './bounds.ts';
+import { MAX_CHUNK_READS, MAX_LEASE_MS, MAX_LEASES, MAX_PUT_BYTES, MAX_PUTS } from './bounds.ts';
 import { refused } from './errors.ts';
 import type { SyncPort } from './port.ts';
 import type { StrategyInstance } from './strategy-instance.ts';
@@ -31,11 +31,11 @@ export function servedSnapshots(
 /** Notifications about the chunks that a session reads and stores. */
 export interface PutHooks {
   /** Called when the session takes a lease on a checkpoint's root hash. The session may now fetch that checkpoint's chunks. */
-  kept(root: PartName): void;
+  kept(root: ChunkName): void;
   /** Called when the session has read a chunk from this node's store. */
   read(): void;
   /** Called with chunks that are being written. */
-  putting(parts: ReadonlyMap<PartName, Uint8Array>): void;
+  putting(chunks: ReadonlyMap<ChunkName, Uint8Array>): void;
   /** Called when chunks are durable. @param isFresh true if any of them was new to the store. */
   stored(isFresh: boolean): void;
 }
@@ -88,8 +88,8 @@ function viewOf(
     get: (name, done) => {
       const checked = nameOf(name);
       if (typeof done !== 'function') throw new TypeError(`${strategy}: get needs a callback`);
-      if (reads >= MAX_PART_READS) {
-        throw refused(strategy, `${MAX_PART_READS} chunk reads are already in flight`);
+      if (reads >= MAX_CHUNK_READS) {
+        throw refused(strategy, `${MAX_CHUNK_READS} chunk reads are already in flight`);
       }
       reads += 1;
       const onRead: StoreCallback<Uint8Array | null> = (error, bytes) => {
@@ -139,21 +139,21 @@ function putsOf(
   let underWay = 0;
   return (given, done) => {
     if (typeof done !== 'function') throw new TypeError(`${strategy}: put needs a callback`);
-    const parts = new Map<PartName, Uint8Array>();
+    const chunks = new Map<ChunkName, Uint8Array>();
     let bytes = 0;
-    for (const [name, part] of given) {
-      if (!(part instanceof Uint8Array)) throw new TypeError(`${strategy}: a part must be bytes`);
-      parts.set(nameOf(name), part);
-      bytes += part.length;
+    for (const [name, chunk] of given) {
+      if (!(chunk instanceof Uint8Array)) throw new TypeError(`${strategy}: a part must be bytes`);
+      chunks.set(nameOf(name), chunk);
+      bytes += chunk.length;
     }
     if (puts >= MAX_PUTS || (puts > 0 && underWay + bytes > MAX_PUT_BYTES)) {
       throw refused(strategy, `${underWay} bytes of chunks are being written: wait until some are stored`);
     }
-    const isFresh = [...parts.keys()].some((name) => !store.has(name));
+    const isFresh = [...chunks.keys()].some((name) => !store.has(name));
     puts += 1;
     underWay += bytes;
-    hooks.putting(parts);
-    store.put(parts, (error) => {
+    hooks.putting(chunks);
+    store.put(chunks, (error) => {
       blame(error, port);
       instance.post(() => {
         puts -= 1;
@@ -166,8 +166,8 @@ function putsOf(
 }
 
 /** @throws RangeError if `name` is not a valid chunk name. */
-function nameOf(name: unknown): PartName {
-  return toPartName(String(name));
+function nameOf(name: unknown): ChunkName {
+  return toChunkName(String(name));
 }
 
 /** Reports a fatal store error directly to the group, because the strategy instance may already have ended. */

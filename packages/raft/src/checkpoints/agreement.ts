@@ -2,6 +2,7 @@ import {
   backoffMs,
   type CheckpointFormat,
   type CheckpointOutcome,
+  type ChunkName,
   type Configuration,
   type EntryDraft,
   EntryKind,
@@ -10,13 +11,12 @@ import {
   type Index,
   type Marker,
   type MemberKey,
-  type PartName,
   type Term,
 } from '@smalti/core';
 import { hasQuorum, quorumIsLost, votersOf } from '../engine/state/quorum.ts';
 import type { GroupContext } from '../group/context.ts';
 import type { CheckpointsInLog, OpenMarker } from './checkpoints-in-log.ts';
-import { type MarkerRules, markerIn } from './marker-policy.ts';
+import { type MarkerRules, msUntilMarker } from './marker-policy.ts';
 import type { Reports } from './reports.ts';
 
 /** The settings by which a leader schedules and abandons checkpoints. */
@@ -138,7 +138,7 @@ export class Agreement {
   #mark(now: number): number {
     if (this.#backoff !== null && now < this.#backoff.until) return this.#backoff.until - now;
     const { markerIndex, markerTime, newsAt, bytes, entries, configuration } = this.#checkpointsInLog();
-    const leftMs = markerIn(this.#rules, {
+    const leftMs = msUntilMarker(this.#rules, {
       markerIndex,
       markerTime,
       newsAt,
@@ -185,7 +185,7 @@ export function markerFor(
 
 /** The result of counting the reports for a checkpoint marker. */
 export type Verdict =
-  | { readonly type: 'agreed'; readonly root: PartName }
+  | { readonly type: 'agreed'; readonly root: ChunkName }
   /** No root hash can reach a majority, whatever the remaining voters report. */
   | { readonly type: 'disputed' }
   | { readonly type: 'pending' };
@@ -195,12 +195,12 @@ export type Verdict =
  * joint configuration). The leader has no special weight: if its root hash differs, the leader itself has diverged. Learners do not
  * count.
  */
-export function verdictOf(configuration: Configuration, reports: ReadonlyMap<MemberKey, PartName>): Verdict {
+export function verdictOf(configuration: Configuration, reports: ReadonlyMap<MemberKey, ChunkName>): Verdict {
   const roots = new Set(reports.values());
   for (const root of roots) {
     if (hasQuorum(configuration, (key) => reports.get(key) === root)) return { type: 'agreed', root };
   }
-  const isLost = (root: PartName | null): boolean =>
+  const isLost = (root: ChunkName | null): boolean =>
     quorumIsLost(configuration, (key) => {
       const reported = reports.get(key);
       return reported !== undefined && reported !== root;

@@ -1,7 +1,7 @@
 import {
+  type CheckpointCutterOptions,
   type CheckpointFormat,
   type CheckpointHeader,
-  type CheckpointParts,
   type Cursor,
   type Entry,
   type GroupLog,
@@ -22,7 +22,7 @@ export interface Captured {
   /** The position of that entry. It is a checkpoint marker entry, unless the checkpoint is private. */
   readonly at: Cursor;
   /** The input from which the checkpoint is split into chunks. */
-  readonly checkpoint: CheckpointParts;
+  readonly checkpoint: CheckpointCutterOptions;
   /** True if the checkpoint only frees the memory of a paged state machine. It has no other sections, no manifest and no vote. */
   readonly isPrivate?: boolean;
   /** The state machine's snapshot. */
@@ -50,12 +50,12 @@ export interface StateComponents {
  *
  * @throws any error from the state machine. Nothing needs to be released then.
  */
-export function captureState(parts: StateComponents, marker: Marker, entry: Entry): Captured {
-  const { machine, version, genesisEntry, hasher } = parts;
+export function captureState(deps: StateComponents, marker: Marker, entry: Entry): Captured {
+  const { machine, version, genesisEntry, hasher } = deps;
   const at = { index: entry.index, term: entry.term };
-  const header = headerOf(parts, marker.format, at, entry.stamp);
+  const header = headerOf(deps, marker.format, at, entry.stamp);
   const snapshot = machine.createSnapshot(version);
-  const sessions = parts.sessions.capture();
+  const sessions = deps.sessions.capture();
   const sections = new Map<string, ItemSource>([
     [StateSection.birth, itemSource([{ key: new Uint8Array(0), value: genesisEntry.entry.frame }])],
     [StateSection.machine, snapshot],
@@ -74,16 +74,16 @@ export function captureState(parts: StateComponents, marker: Marker, entry: Entr
 
 /** Takes a snapshot of the state machine alone, for a private checkpoint. @throws any error from the state machine. */
 export function captureMachine(
-  parts: StateComponents,
+  deps: StateComponents,
   format: CheckpointFormat,
   at: Cursor,
   time: number,
 ): Captured {
-  const header = headerOf(parts, format, at, time);
-  const snapshot = parts.machine.createSnapshot(parts.version);
+  const header = headerOf(deps, format, at, time);
+  const snapshot = deps.machine.createSnapshot(deps.version);
   return {
     at,
-    checkpoint: { header, sections: new Map([[StateSection.machine, snapshot]]), hasher: parts.hasher },
+    checkpoint: { header, sections: new Map([[StateSection.machine, snapshot]]), hasher: deps.hasher },
     isPrivate: true,
     machine: snapshot,
     release: () => snapshot.release(),
@@ -91,13 +91,13 @@ export function captureMachine(
 }
 
 function headerOf(
-  parts: StateComponents,
+  deps: StateComponents,
   format: CheckpointFormat,
   at: Cursor,
   time: number,
 ): CheckpointHeader {
-  const { machine, version, genesisEntry } = parts;
-  const inForce = parts.log.configurations.findLast(({ index }) => index <= at.index);
+  const { machine, version, genesisEntry } = deps;
+  const inForce = deps.log.configurations.findLast(({ index }) => index <= at.index);
   invariant(inForce !== undefined, `a configuration is in force at ${at.index}`);
   return {
     format,

@@ -1,14 +1,14 @@
 import {
   type Anchor,
   type CheckpointRoot,
+  type ChunkName,
   type Clock,
-  DamagedPart,
+  DamagedChunk,
   DecodeError,
   type Entry,
   type Hasher,
   type ItemCursor,
   openRoot,
-  type PartName,
   type Scheduler,
   SmaltiError,
   type SnapshotItem,
@@ -37,7 +37,7 @@ export interface CheckpointReaderDeps {
 
 /**
  * Reads a checkpoint from a store, section by section, verifies every chunk against its hash, and yields to the event loop regularly.
- * Damage is thrown as {@link DamagedPart} or `DecodeError`, which {@link toCallerError} converts into errors for callers.
+ * Damage is thrown as {@link DamagedChunk} or `DecodeError`, which {@link toCallerError} converts into errors for callers.
  */
 export class CheckpointReader {
   readonly #deps: CheckpointReaderDeps;
@@ -66,7 +66,7 @@ export class CheckpointReader {
   *root(): Steps<CheckpointRoot> {
     const name = this.#anchor.root;
     const [bytes] = yield* this.#get([name]);
-    if (bytes === undefined || bytes === null) throw new DamagedPart(name, 'it is missing');
+    if (bytes === undefined || bytes === null) throw new DamagedChunk(name, 'it is missing');
     const root = openRoot(name, bytes, this.#deps.hasher);
     this.#rootBytes = bytes.length;
     if (sameCursor(root.anchor, this.#anchor.at)) return root;
@@ -123,7 +123,7 @@ export class CheckpointReader {
 
   /** Converts an error for callers. An error about damage names the damaged chunk. */
   toCallerError(error: unknown): unknown {
-    if (error instanceof DamagedPart) {
+    if (error instanceof DamagedChunk) {
       const text = `${this.title} is damaged: ${error.message}`;
       return new SmaltiError('STORAGE_CORRUPT', text, { details: { part: error.part }, cause: error });
     }
@@ -131,8 +131,8 @@ export class CheckpointReader {
     return isOfBytes ? this.#wrong(error.message) : error;
   }
 
-  *#get(names: readonly PartName[]): Steps<readonly (Uint8Array | null)[]> {
-    const found = yield* getParts(this.#deps.store, names);
+  *#get(names: readonly ChunkName[]): Steps<readonly (Uint8Array | null)[]> {
+    const found = yield* getChunks(this.#deps.store, names);
     this.#turnAt = this.#deps.clock.now();
     return found;
   }
@@ -153,9 +153,9 @@ export class CheckpointReader {
 }
 
 /** Reads one or more chunks at once. A missing or damaged one gives null. @throws the store's errors. */
-export function* getParts(
+export function* getChunks(
   store: Pick<SnapshotStore, 'get'>,
-  names: readonly PartName[],
+  names: readonly ChunkName[],
 ): Steps<readonly (Uint8Array | null)[]> {
   const found: (Uint8Array | null)[] = [];
   yield* call<void>((done) => {

@@ -22,7 +22,7 @@ import {
 } from '@smalti/core';
 import type { CheckpointReport } from '@smalti/wire';
 import type { CheckedCheckpoints } from '../api/checkpoint-options.ts';
-import type { CheckpointNews, CheckpointStatus } from '../api/checkpoints.ts';
+import type { CheckpointEvent, CheckpointStatus } from '../api/checkpoints.ts';
 import type { Distrust } from '../api/errors.ts';
 import { isVoter } from '../engine/state/quorum.ts';
 import type { GroupContext } from '../group/context.ts';
@@ -65,7 +65,7 @@ export interface CheckpointerDeps {
   safeToPrune(): Index | null;
   /** Quarantines the state, so that this node neither answers calls nor leads. Null ends the quarantine. */
   quarantine(why: Distrust | null): void;
-  emit(news: CheckpointNews): void;
+  emit(news: CheckpointEvent): void;
   /** Required if `options.paging` is set. */
   readonly paged?: Pick<PagerDeps, 'machine' | 'applier' | 'capture' | 'setFull'> &
     Pick<Installer, 'repairLocally'>;
@@ -154,7 +154,7 @@ export class Checkpointer {
       },
       (manifest) => this.#unsaved.has(manifest),
       // The state depends only on a checkpoint that was computed from it. The replay writes the chunks of an earlier one again.
-      ({ root }, part) => root === this.#computed?.root && this.pager?.lost(part),
+      ({ root }, chunk) => root === this.#computed?.root && this.pager?.lost(chunk),
     );
     this.#pruner = new Pruner(options.keepBytes, {
       context,

@@ -2,6 +2,7 @@ import {
   type Anchor,
   type CheckpointHeader,
   type CheckpointOutcome,
+  type ChunkName,
   type Configuration,
   type Cursor,
   type Entry,
@@ -9,7 +10,6 @@ import {
   type Index,
   type Marker,
   ORIGIN,
-  type PartName,
   sameCursor,
 } from '@smalti/core';
 import { configurationOf } from '../engine/log/log.ts';
@@ -94,7 +94,7 @@ export class CheckpointsInLog {
   }
 
   /** Returns the agreed root hash of a recent checkpoint, or null. */
-  agreedAt(at: Cursor): PartName | null {
+  agreedAt(at: Cursor): ChunkName | null {
     return this.#agreed.find((anchor) => sameCursor(anchor.at, at))?.root ?? null;
   }
 

@@ -1,15 +1,15 @@
 import {
+  type ChunkName,
   type Clock,
-  DamagedPart,
+  DamagedChunk,
   type Hasher,
   isNameOf,
-  type PartName,
   reach,
   type Scheduler,
   type SnapshotStore,
 } from '@smalti/core';
 import { type Steps, yieldToForeground } from '@smalti/core/steps';
-import { getParts } from './checkpoint-reader.ts';
+import { getChunks } from './checkpoint-reader.ts';
 
 /** The dependencies of {@link findLostChunk}. */
 export interface ChunkCheckDeps {
@@ -22,7 +22,7 @@ export interface ChunkCheckDeps {
 /** Selects what a check reads, and when it ends early. */
 export interface ChunkCheck {
   /** Returns true for a chunk that must be read and verified. The others only have to be in the store, unless they have children. */
-  reads(name: PartName): boolean;
+  reads(name: ChunkName): boolean;
   isCancelled(): boolean;
 }
 
@@ -34,18 +34,18 @@ export interface ChunkCheck {
  */
 export function* findLostChunk(
   deps: ChunkCheckDeps,
-  root: PartName,
+  root: ChunkName,
   check: ChunkCheck,
-): Steps<DamagedPart | null> {
+): Steps<DamagedChunk | null> {
   const { store, hasher, clock, scheduler } = deps;
-  let lost: DamagedPart | null = null;
-  function* read(names: readonly PartName[]): Steps<readonly (Uint8Array | null)[]> {
-    const parts = yield* getParts(store, names);
+  let lost: DamagedChunk | null = null;
+  function* read(names: readonly ChunkName[]): Steps<readonly (Uint8Array | null)[]> {
+    const chunks = yield* getChunks(store, names);
     const began = clock.now();
-    const name = names.find((each, i) => parts[i] == null || !isNameOf(each, parts[i], hasher));
-    if (name !== undefined) lost ??= new DamagedPart(name, 'it is missing or damaged');
+    const name = names.find((each, i) => chunks[i] == null || !isNameOf(each, chunks[i], hasher));
+    if (name !== undefined) lost ??= new DamagedChunk(name, 'it is missing or damaged');
     yield* yieldToForeground(clock, scheduler, clock.now() - began);
-    return parts;
+    return chunks;
   }
   try {
     const search = reach(root, hasher, () => false);
@@ -56,13 +56,13 @@ export function* findLostChunk(
       }
       const { names } = step.value;
       const missing = names.find((name) => !store.has(name));
-      if (missing !== undefined) lost ??= new DamagedPart(missing, 'it is missing');
+      if (missing !== undefined) lost ??= new DamagedChunk(missing, 'it is missing');
       const unread = names.filter((name) => check.reads(name));
       if (unread.length > 0) yield* read(unread);
       step = search.next();
     }
   } catch (error) {
-    if (!(error instanceof DamagedPart)) throw error;
+    if (!(error instanceof DamagedChunk)) throw error;
     lost ??= error;
   }
   return lost;

@@ -1,21 +1,21 @@
 import {
   type CheckpointBase,
   CheckpointCutter,
+  type ChunkName,
   type Cursor,
   type CutCheckpoint,
   type Manifest,
-  type PartName,
   SmaltiError,
   type SnapshotLease,
   type SnapshotStore,
   sameCursor,
   type Timer,
 } from '@smalti/core';
-import { call, run, type Steps, Stint, yieldToForeground } from '@smalti/core/steps';
+import { call, run, type Steps, TimeSlice, yieldToForeground } from '@smalti/core/steps';
 import type { GroupContext } from '../group/context.ts';
 import type { Captured } from './capture.ts';
+import { ChunkBatches } from './chunk-batches.ts';
 import type { Pager } from './pager.ts';
-import { PartBatches } from './part-batches.ts';
 
 /** The dependencies and callbacks of {@link Cutting}. */
 export interface CuttingDeps {
@@ -31,7 +31,7 @@ export interface CuttingDeps {
   /** The first checkpoint in each period of this length, in group time, reads the whole state. */
   readonly fullEveryMs: number;
   /** Returns true if this root hash is already known to be agreed. */
-  isAgreed(at: Cursor, root: PartName): boolean;
+  isAgreed(at: Cursor, root: ChunkName): boolean;
   /**
    * Called when all chunks are stored. The manifest is committed too, unless the store has a different one at that position.
    * The chunks are leased until this call returns.
@@ -90,7 +90,7 @@ interface Pass extends CutCheckpoint {
 }
 
 /**
- * Splits state snapshots into parts (chunks) on disk, in the background. If the state machine's snapshots have spans (ranges of items
+ * Splits state snapshots into chunks on disk, in the background. If the state machine's snapshots have spans (ranges of items
  * whose identity shows that they are unchanged), only the ranges that changed since the last checkpoint are read. One snapshot is
  * processed at a time. If several are waiting, only the newest is kept. Every snapshot is eventually released, whatever its result.
  */
@@ -329,11 +329,13 @@ export class Cutting {
   *#pass(job: Job, base: CheckpointBase | null, ignoresViews = false): Steps<Pass | null> {
     const { context, store, bytesPerSecond, pager } = this.#deps;
     const { clock, scheduler } = context.platform;
-    const batches = new PartBatches((parts) => this.#retryWhileFull(job, (done) => store.put(parts, done)));
+    const batches = new ChunkBatches((chunks) =>
+      this.#retryWhileFull(job, (done) => store.put(chunks, done)),
+    );
     const cutter = cutting(
       () => new CheckpointCutter({ ...job.captured.checkpoint, memory: batches, base, ignoresViews }),
     );
-    const timeSlice = new Stint(clock, scheduler, { ms: TURN_MS, most: TURN_BYTES });
+    const timeSlice = new TimeSlice(clock, scheduler, { ms: TURN_MS, most: TURN_BYTES });
     const [began, bytesBefore] = [clock.now(), job.bytes];
     while (cutter.result === null) {
       timeSlice.begin();

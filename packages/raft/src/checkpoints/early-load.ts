@@ -1,7 +1,7 @@
-import type { Anchor, PartName, SnapshotStore } from '@smalti/core';
+import type { Anchor, ChunkName, SnapshotStore } from '@smalti/core';
 import { run, type Steps } from '@smalti/core/steps';
 import { CheckpointReader } from './checkpoint-reader.ts';
-import { IncomingParts } from './incoming-parts.ts';
+import { IncomingChunks } from './incoming-chunks.ts';
 import { type LoadDeps, type Loaded, loadSteps } from './load.ts';
 
 /** The dependencies of {@link EarlyLoad}. */
@@ -16,7 +16,7 @@ export interface EarlyLoadDeps extends Omit<LoadDeps, 'store'> {
  */
 export class EarlyLoad {
   readonly anchor: Anchor;
-  readonly #parts: IncomingParts;
+  readonly #chunks: IncomingChunks;
   /** Undefined while loading; null after a failure, or once the result was taken. */
   #loaded: Loaded | null | undefined;
   #isOver = false;
@@ -25,10 +25,10 @@ export class EarlyLoad {
 
   constructor(anchor: Anchor, deps: EarlyLoadDeps) {
     this.anchor = anchor;
-    this.#parts = new IncomingParts(deps.store, deps.clock, deps.scheduler);
+    this.#chunks = new IncomingChunks(deps.store, deps.clock, deps.scheduler);
     const get: SnapshotStore['get'] = (name, done) => {
       this.#onRead();
-      this.#parts.get(name, done);
+      this.#chunks.get(name, done);
     };
     const reader = new CheckpointReader({ ...deps, store: { get } }, anchor, () => this.#isOver);
     run(loadSteps(reader, anchor, deps.machine), (_, loaded) => {
@@ -39,13 +39,13 @@ export class EarlyLoad {
   }
 
   /** Receives chunks that are being written to the store. */
-  came(parts: ReadonlyMap<PartName, Uint8Array>): void {
-    this.#parts.came(parts);
+  came(chunks: ReadonlyMap<ChunkName, Uint8Array>): void {
+    this.#chunks.came(chunks);
   }
 
   /** Signals that a write to the store has completed. */
   stored(): void {
-    this.#parts.stored();
+    this.#chunks.stored();
   }
 
   /**
@@ -54,7 +54,7 @@ export class EarlyLoad {
    */
   *take(onRead: () => void): Steps<Loaded | null> {
     this.#onRead = onRead;
-    this.#parts.end();
+    this.#chunks.end();
     if (this.#loaded === undefined) {
       yield (resume) => {
         this.#ended = () => resume(null, undefined);
@@ -68,7 +68,7 @@ export class EarlyLoad {
   /** Cancels the load. */
   stop(): void {
     this.#isOver = true;
-    this.#parts.end();
+    this.#chunks.end();
     this.#release();
   }
 

@@ -199,7 +199,7 @@ function manifestOf({ anchor, root, bytes }: Loaded): Manifest {
 
 /** Converts the error for a missing or damaged chunk into a refusal that names the chunk, so that the session can fetch it again. */
 function refused(error: SmaltiError): SmaltiError {
-  const isOfParts = error.code === 'STORAGE_CORRUPT' || error.code === 'STORAGE_RANGE';
-  if (!isOfParts) return error;
+  const isAboutChunks = error.code === 'STORAGE_CORRUPT' || error.code === 'STORAGE_RANGE';
+  if (!isAboutChunks) return error;
   return new SmaltiError('SYNC_REFUSED', error.message, { cause: error, details: error.details });
 }

@@ -1,8 +1,8 @@
 import {
   type Anchor,
+  type ChunkName,
   type Cursor,
   type Manifest,
-  type PartName,
   type SmaltiError,
   type SnapshotLease,
   type SnapshotStore,
@@ -25,7 +25,7 @@ export class KeptCheckpoints {
   /** Returns true if a checkpoint must not be deleted yet. */
   readonly #isHeld: (manifest: Manifest) => boolean;
   /** Called when a checkpoint cannot be marked as agreed, because the store lacks one of its chunks. */
-  readonly #incomplete: (manifest: Manifest, part: unknown) => void;
+  readonly #incomplete: (manifest: Manifest, chunk: unknown) => void;
   /** This node's newest checkpoint, if its chunks are stored but another checkpoint occupies its position. */
   #displaced: { readonly manifest: Manifest; readonly lease: SnapshotLease } | null = null;
   #announced: Cursor | null = null;
@@ -41,7 +41,7 @@ export class KeptCheckpoints {
     context: Pick<GroupContext, 'note' | 'fail' | 'wake'>,
     newest: (anchor: Anchor) => void,
     isHeld: (manifest: Manifest) => boolean,
-    incomplete: (manifest: Manifest, part: unknown) => void = () => {},
+    incomplete: (manifest: Manifest, chunk: unknown) => void = () => {},
   ) {
     this.#incomplete = incomplete;
     this.#store = store;
@@ -75,7 +75,7 @@ export class KeptCheckpoints {
   }
 
   /** Returns the root hash of the stored, agreed checkpoint at log position `at`, or null. */
-  agreedAt(at: Cursor): PartName | null {
+  agreedAt(at: Cursor): ChunkName | null {
     return this.manifests.find(({ agreed, anchor }) => agreed && sameCursor(anchor, at))?.root ?? null;
   }
 
@@ -94,7 +94,7 @@ export class KeptCheckpoints {
   }
 
   /** Schedules the checkpoints at log position `at` for deletion, except an agreed one and the one with the root hash `spared`. */
-  forget(at: Cursor, spared: PartName | null = null): void {
+  forget(at: Cursor, spared: ChunkName | null = null): void {
     const isUseless = ({ anchor, agreed, root }: Manifest) =>
       !agreed && root !== spared && sameCursor(anchor, at);
     if (this.#displaced !== null && isUseless(this.#displaced.manifest)) this.#dropDisplaced();

@@ -180,7 +180,7 @@ function checkReadable(
   throw new SmaltiError('STORAGE_VERSION', text);
 }
 
-/** @throws DamagedPart if a read has failed, even if the state machine has caught the error. */
+/** @throws DamagedChunk if a read has failed, even if the state machine has caught the error. */
 function openSnapshot(
   view: CheckpointView,
   version: number,

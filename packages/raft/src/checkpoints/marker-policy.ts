@@ -46,7 +46,7 @@ const MIN_LOG_SHARE = 1 / 2;
  * Requests are coalesced. Any number of concurrent requests cause one marker, and requests that arrive while that marker awaits agreement
  * cause one more.
  */
-export function markerIn(rules: MarkerRules, view: MarkerView): number {
+export function msUntilMarker(rules: MarkerRules, view: MarkerView): number {
   const { markerIndex, newsAt, bytes, entries, wanted } = view;
   const hasChanged = newsAt > markerIndex;
   if (hasChanged && bytes >= rules.everyBytes && (!rules.scaled.bytes || isLogLong(view))) return 0;

@@ -1,9 +1,9 @@
 import {
   type AnyCheckedMachine,
-  DamagedPart,
+  type ChunkName,
+  DamagedChunk,
   type Index,
   machineError,
-  type PartName,
   SmaltiError,
   type SnapshotStore,
   StateSection,
@@ -73,7 +73,7 @@ export class Pager {
   }
 
   /** The failed read that the state must be repaired for, or null. */
-  get damage(): DamagedPart | null {
+  get damage(): DamagedChunk | null {
     return this.#deps.paging.views.damage;
   }
 
@@ -103,7 +103,7 @@ export class Pager {
     if (this.#differedAt === at)
       applier.fail(new SmaltiError('MACHINE_FAILED', `${message}: record every write in its PagedStore`));
     // No chunk is at fault, so the message names none.
-    else paging.views.report(Object.assign(new DamagedPart('' as PartName, message, cause), { message }));
+    else paging.views.report(Object.assign(new DamagedChunk('' as ChunkName, message, cause), { message }));
     this.#differedAt = at;
   }
 
@@ -149,7 +149,7 @@ export class Pager {
   }
 
   /** Like {@link stored}, for a checkpoint that was in the store before its marker was applied. */
-  replayed(captured: Captured, root: PartName): void {
+  replayed(captured: Captured, root: ChunkName): void {
     const checkpoint = this.#deps.paging.views.find(root);
     const items = checkpoint?.root.sections.find(({ name }) => name === StateSection.machine)?.items;
     try {
@@ -167,12 +167,12 @@ export class Pager {
   }
 
   /** Starts the repair for a chunk that the store lacks. */
-  lost(part: unknown): void {
-    this.#deps.paging.views.report(new DamagedPart(part as PartName, 'it is missing'));
+  lost(chunk: unknown): void {
+    this.#deps.paging.views.report(new DamagedChunk(chunk as ChunkName, 'it is missing'));
   }
 
   /** Verifies all chunks of a checkpoint in the background, unless such a check is running. */
-  checkAll(root: PartName): void {
+  checkAll(root: ChunkName): void {
     if (this.#check !== null) return;
     const { context, store, paging } = this.#deps;
     const check = { reads: () => true, isCancelled: (): boolean => this.#check !== check };

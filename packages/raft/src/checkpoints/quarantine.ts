@@ -1,10 +1,10 @@
 import {
   type Anchor,
   backoffMs,
+  type ChunkName,
   type Cursor,
   type Index,
   keyOf,
-  type PartName,
   SmaltiError,
   showCursor,
 } from '@smalti/core';
@@ -87,7 +87,7 @@ export class Quarantine {
   }
 
   /** Called when this node's root hash differs from the agreed root hash of a checkpoint. */
-  diverged(agreed: Anchor, own: PartName): void {
+  diverged(agreed: Anchor, own: ChunkName): void {
     if (this.#why !== null) return;
     if (this.#since !== null && this.#since <= this.#span) {
       const text =

@@ -1,4 +1,4 @@
-import { type EntryName, type Index, type MemberKey, type PartName, sameEntry } from '@smalti/core';
+import { type ChunkName, type EntryName, type Index, type MemberKey, sameEntry } from '@smalti/core';
 import type { CheckpointReport } from '@smalti/wire';
 import type { GroupContext } from '../group/context.ts';
 
@@ -118,9 +118,9 @@ export class Reports {
   }
 
   /** Returns the root hashes reported for the checkpoint at index `marker`. */
-  of(marker: Index): ReadonlyMap<MemberKey, PartName> {
+  of(marker: Index): ReadonlyMap<MemberKey, ChunkName> {
     this.#forgetOtherTerms();
-    const roots = new Map<MemberKey, PartName>();
+    const roots = new Map<MemberKey, ChunkName>();
     for (const [key, { report }] of this.#received) {
       if (report.cut?.marker === marker) roots.set(key, report.cut.root);
     }

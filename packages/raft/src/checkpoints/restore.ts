@@ -143,9 +143,9 @@ function* repairGenesisChunk(deps: RestoreDeps, anchor: Anchor, damaged: unknown
     const source = itemSource([{ key: new Uint8Array(0), value: genesisEntry.entry.frame }]);
     const sections = new Map([[StateSection.birth, source]]);
     const cutter = new CheckpointCutter({ header, sections, hasher: deps.hasher });
-    const part = cutter.step(Number.POSITIVE_INFINITY).find(({ name }) => name === damaged);
-    if (part === undefined) return false;
-    yield* call<void>((done) => deps.store.put(new Map([[part.name, part.bytes]]), done));
+    const chunk = cutter.step(Number.POSITIVE_INFINITY).find(({ name }) => name === damaged);
+    if (chunk === undefined) return false;
+    yield* call<void>((done) => deps.store.put(new Map([[chunk.name, chunk.bytes]]), done));
     return true;
   } catch (error) {
     const converted = reader.toCallerError(error);

@@ -1,4 +1,4 @@
-import type { Manifest, PartName, SnapshotLease, SnapshotStore } from '@smalti/core';
+import type { ChunkName, Manifest, SnapshotLease, SnapshotStore } from '@smalti/core';
 import type { DivergedStateSaver } from '../api/checkpoints.ts';
 
 /** The delay before a failed save is retried, in milliseconds. */
@@ -23,7 +23,7 @@ export class UnsavedStates {
   readonly #closing = new AbortController();
   #queue: Unsaved[] = [];
   /** The root hash of the last checkpoint that was saved. Its manifest stays in the store for a moment longer. */
-  #saved: PartName | null = null;
+  #saved: ChunkName | null = null;
   #isBusy = false;
   #retryAt = 0;
 

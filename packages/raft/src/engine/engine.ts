@@ -34,7 +34,7 @@ import { expireReads, handleRead, replyTimeoutMs, startRound } from './reads/rea
 import { advanceCommit, followCommit } from './replication/commit.ts';
 import { acknowledge } from './replication/follower.ts';
 import { makeEager } from './replication/observers.ts';
-import { objected, recordPulse } from './replication/quiescence.ts';
+import { handlePulseRejection, recordPulse } from './replication/quiescence.ts';
 import {
   beatOrRest,
   broadcastAppends,
@@ -54,7 +54,7 @@ import { appendCommitted, commitInSession, finishSession } from './sync-session/
 import { dueLead } from './time/calendar.ts';
 import { clockJumped, groupTime, isAgreed, knowsTime } from './time/group-time.ts';
 import { noteLastStamp } from './time/time-jumps.ts';
-import { type EngineView, type SessionView, sessionOf, viewOf } from './view.ts';
+import { type EngineView, type SessionView, sessionViewOf, viewOf } from './view.ts';
 
 /** The consensus rules, without I/O, clocks or promises. Equal options and inputs give equal effects, which the driver executes. */
 export class Engine {
@@ -128,7 +128,7 @@ export class Engine {
   }
 
   get session(): SessionView | null {
-    return sessionOf(this.#core);
+    return sessionViewOf(this.#core);
   }
 
   /** The newest known bound on staleness, or null. */
@@ -253,7 +253,7 @@ export class Engine {
       case 'pulse':
         return;
       case 'objected':
-        objected(core, input.peer);
+        handlePulseRejection(core, input.peer);
         return;
       case 'bonded':
         peerBonded(core, input.peer, input.boot, input.pulses);

@@ -14,12 +14,12 @@ import { leaderIsAlive } from './reads/lease.ts';
 import { handleReadIndex, handleReadIndexReply } from './reads/reads.ts';
 import { handleAppend, handleCatchUp, handleHeartbeat } from './replication/follower.ts';
 import { handleAppendReply, handleHeartbeatReply, serveReader } from './replication/replication.ts';
-import { type Core, isAbsurd, note, send } from './state/core.ts';
+import { type Core, isImplausibleTerm, note, send } from './state/core.ts';
 
 /** Checks a message's term (Raft §5.1), and then handles, rejects or ignores the message. */
 export function receive(core: Core, from: MemberKey, message: Message): void {
   if (from === core.options.self) return;
-  if (isAbsurd(core, message.term)) {
+  if (isImplausibleTerm(core, message.term)) {
     note(
       core,
       'warn',

@@ -5,7 +5,7 @@ import { raiseCommit } from './replication/commit.ts';
 import { type Core, note } from './state/core.ts';
 import { endSession } from './sync-session/session-state.ts';
 import { groupTime, noteTime } from './time/group-time.ts';
-import { noteLastStamp, sealJump } from './time/time-jumps.ts';
+import { noteLastStamp, tickForTimeJump } from './time/time-jumps.ts';
 
 /**
  * The maximum number of messages that wait for the term and vote to reach the disk. A leader's messages never wait, so no waiting
@@ -31,7 +31,7 @@ export function stageEntries(core: Core, entries: readonly Entry[]): void {
 /** Leader only: returns the timestamp for new entries. If group time has jumped, this first appends the tick entry that records the jump. */
 export function nextStamp(core: Core): number {
   const stamp = groupTime(core, core.now, core.wall);
-  const jump = sealJump(core, stamp);
+  const jump = tickForTimeJump(core, stamp);
   if (jump !== null) stageEntries(core, [jump]);
   return stamp;
 }
@@ -41,7 +41,10 @@ export function nextStamp(core: Core): number {
  * term are appended again.
  */
 export function stageTruncation(core: Core, from: Index): void {
-  expectKept(from > core.commit, `the leader, ${core.leader}, conflicts with committed entry ${from}`);
+  assertMajorityKeptData(
+    from > core.commit,
+    `the leader, ${core.leader}, conflicts with committed entry ${from}`,
+  );
   invariant(core.disk.staged.entries.length === 0, 'a step cuts before it appends');
   core.log.truncateFrom(from);
   core.disk.staged.truncateFrom = from;
@@ -190,7 +193,7 @@ export function voidWrites(core: Core, seq: number, shape: LogShape): boolean {
  *
  * @throws SmaltiError `STORAGE_AHEAD`, which is fatal. The log is unchanged.
  */
-export function expectKept(condition: boolean, what: string): asserts condition {
+export function assertMajorityKeptData(condition: boolean, what: string): asserts condition {
   if (condition) return;
   const text =
     `${what}. The group has lost acknowledged data: while this node was away, other nodes were rolled back ` +

@@ -1,5 +1,5 @@
 import type { Anchor, Configuration, Cursor, Index, MemberKey, PeerId, Term } from '@smalti/core';
-import { neededBy } from './elections/doubt.ts';
+import { nodesAskedForVotes } from './elections/doubt.ts';
 import { slownessOf } from './elections/slow-leader.ts';
 import { isResponsive } from './elections/transfer.ts';
 import type { EngineRole } from './io.ts';
@@ -92,7 +92,7 @@ export function viewOf(core: Core): EngineView {
     last: core.log.last,
     durable: core.disk.durable,
     doubt: core.doubt,
-    neededInDoubt: core.doubt ? neededBy(core) : [],
+    neededInDoubt: core.doubt ? nodesAskedForVotes(core) : [],
     full: core.disk.full,
     slowness: slownessOf(core),
     configuration: core.log.configuration,
@@ -102,7 +102,7 @@ export function viewOf(core: Core): EngineView {
     removed: isRemoved(core),
     verified: core.verified,
     announced: core.announced,
-    session: sessionOf(core),
+    session: sessionViewOf(core),
     fresh: core.freshness.newest,
     matchOf: (key) => core.peers.get(key)?.match ?? null,
     peerOf: (key) => {
@@ -117,7 +117,7 @@ export function viewOf(core: Core): EngineView {
   };
 }
 
-export function sessionOf(core: Core): SessionView | null {
+export function sessionViewOf(core: Core): SessionView | null {
   const { session } = core;
   if (session === null) return null;
   const { epoch, position, table } = session;

@@ -29,7 +29,7 @@ import type { FoundingStatus } from '../api/status.ts';
 import type { GroupContext } from '../group/context.ts';
 import type { RuntimeOptions } from '../group/runtime-options.ts';
 import { isPlace } from '../members/members.ts';
-import { type Founding, foundingOf, type Met } from './founding.ts';
+import { type ConnectedPeer, type Founding, foundingOf } from './founding.ts';
 
 /** The genesis entry (entry 1) and the values derived from it. */
 export interface GenesisEntry {
@@ -55,7 +55,7 @@ export interface BootstrapDeps {
   /** Called while this node would bootstrap, but still listens for an existing cluster. */
   imminent(): void;
   /** Returns the connected peers. */
-  met(): readonly Met[];
+  met(): readonly ConnectedPeer[];
   /** Returns true once the group has ended. */
   over(): boolean;
   onBootstrapped(genesisEntry: GenesisEntry): void;

@@ -12,7 +12,7 @@ export interface Founder {
 }
 
 /** A connected peer. */
-export interface Met {
+export interface ConnectedPeer {
   readonly peer: PeerIdentity;
   /** The sorted ids of the initial members that the peer lists; null if the peer does not report them. */
   readonly founders: readonly string[] | null;
@@ -36,7 +36,7 @@ export type Founding =
  * No agreement protocol is needed. The genesis entry names each member's incarnation, and a node belongs to only one cluster. If changing
  * flags produce two genesis entries for the same nodes, at most one gets a quorum.
  */
-export function foundingOf(me: Founder, met: readonly Met[]): Founding {
+export function foundingOf(me: Founder, met: readonly ConnectedPeer[]): Founding {
   const member = met.find(({ peer }) => peer.cluster !== null)?.peer;
   if (member !== undefined) {
     const why = `not bootstrapping: ${member.id} belongs to cluster ${member.cluster}`;
@@ -67,7 +67,7 @@ export function foundingOf(me: Founder, met: readonly Met[]): Founding {
 }
 
 /** Describes connected peers that want to bootstrap but are not listed. They may be the missing peers under other ids. */
-function strangersAmong({ named }: Founder, met: readonly Met[]): string {
+function strangersAmong({ named }: Founder, met: readonly ConnectedPeer[]): string {
   const strangers = met.filter(({ peer, founders }) => !named.has(peer.id) && founders?.length);
   if (strangers.length === 0) return '';
   const ids = strangers.map(({ peer }) => peer.id).join(', ');
@@ -91,7 +91,10 @@ function disagreement(
   return null;
 }
 
-function membersOf({ id: self, incarnation, preference, named }: Founder, met: readonly Met[]): Member[] {
+function membersOf(
+  { id: self, incarnation, preference, named }: Founder,
+  met: readonly ConnectedPeer[],
+): Member[] {
   return [...named].map(([id, address]) => {
     // The initial members all vote. A node configured as an observer asks for that role as soon as there is a leader.
     if (id === self) {

@@ -1,7 +1,7 @@
 import type { Bond, BondEvents, Lane, Refusal } from '@smalti/core';
 import type { GroupMessage } from '@smalti/wire';
 import { startedTwice } from '../api/errors.ts';
-import { bondedOf, keyOfBond } from './bonds.ts';
+import { bondedInput, keyOfBond } from './bonds.ts';
 import type { GroupComponents } from './components.ts';
 import { messageOf } from './peer-wire.ts';
 
@@ -55,7 +55,7 @@ export class Arrivals implements BondEvents {
     ownCluster.sendGenesisEntry(bond);
     ownCluster.check();
     const { replica } = this.#group;
-    replica?.driver.step(bondedOf(bond));
+    replica?.driver.step(bondedInput(bond));
     replica?.bonded(key);
     this.#group.release();
   }

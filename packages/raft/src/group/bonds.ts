@@ -47,7 +47,7 @@ export class Bonds {
 
   /** Reports all existing bonds to an engine. */
   reportAll(step: (input: Input) => void): void {
-    for (const bond of this.#bonds.values()) step(bondedOf(bond));
+    for (const bond of this.#bonds.values()) step(bondedInput(bond));
   }
 
   get peers(): readonly PeerIdentity[] {
@@ -101,7 +101,7 @@ function hostOf({ address }: Refusal): string {
 }
 
 /** Returns the engine input for a new bond (peer connection). */
-export function bondedOf(bond: Bond): Input {
+export function bondedInput(bond: Bond): Input {
   const { boot } = bond.peer;
   return { type: 'bonded', peer: keyOfBond(bond), boot, pulses: bond.pulse !== undefined };
 }

@@ -13,7 +13,7 @@ import type { GroupLimits } from '../api/defaults.ts';
 import type { Platform } from '../api/options.ts';
 import type { ProposalPosition } from '../engine/io.ts';
 import type { ChangeRefusal, ConfigurationChange } from '../engine/membership/membership.ts';
-import type { LeadChange } from '../engine/time/calendar.ts';
+import type { CalendarLeadChange } from '../engine/time/calendar.ts';
 import type { EngineView, PeerView } from '../engine/view.ts';
 
 /** This node's current view of consensus, and the requests that it can make. */
@@ -34,7 +34,7 @@ export interface Consensus {
   /** Group time, in milliseconds. On a follower it is an estimate. */
   readonly groupTime: number;
   /** The change of calendar time that this node must log as leader; null if the applied lead stands. */
-  readonly dueLead: LeadChange | null;
+  readonly dueLead: CalendarLeadChange | null;
   /** Returns the term of the entry at `index`, or undefined if it is unknown. */
   termAt(index: Index): Term | undefined;
   /** Leader only: returns a follower's replication state, or null if it is not tracked. */

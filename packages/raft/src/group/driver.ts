@@ -25,7 +25,7 @@ import type { ChangeRefusal, ConfigurationChange } from '../engine/membership/me
 import type { Message } from '../engine/messages.ts';
 import type { EngineOptions } from '../engine/state/core.ts';
 import type { Fresh } from '../engine/state/substates.ts';
-import type { LeadChange } from '../engine/time/calendar.ts';
+import type { CalendarLeadChange } from '../engine/time/calendar.ts';
 import { pulseIntervalMs } from '../engine/timing.ts';
 import type { EngineView, PeerView, SessionView } from '../engine/view.ts';
 import type { Consensus } from './context.ts';
@@ -207,7 +207,7 @@ export class Driver implements Consensus {
     return leadMs === 0 ? { groupTime, aheadMs } : { groupTime, aheadMs, leadMs };
   }
 
-  get dueLead(): LeadChange | null {
+  get dueLead(): CalendarLeadChange | null {
     const previousMs = this.leads ? (this.#port.calendarLead?.() ?? null) : null;
     if (previousMs === null) return null;
     const leadMs = this.#engine.dueLead(this.#clock.now(), this.#clock.wallNow(), previousMs);

@@ -23,7 +23,7 @@ import type { SkipOptions, SkippedCommand } from '../api/skips.ts';
 import type { Position } from '../api/when.ts';
 import { Admission } from '../calls/admission.ts';
 import { Backlog } from '../calls/backlog.ts';
-import { onlyReadable } from '../calls/before-append.ts';
+import { rejectUndecodable } from '../calls/before-append.ts';
 import { Commands } from '../calls/commands.ts';
 import { EndedCalls } from '../calls/ended-calls.ts';
 import { Forwarding } from '../calls/forwarding.ts';
@@ -39,7 +39,7 @@ import type { GenesisEntry } from '../founding/bootstrap.ts';
 import { OwnCluster } from '../founding/own-cluster.ts';
 import { Watches } from '../machine/watches.ts';
 import { GroupMarks } from '../marks/group-marks.ts';
-import { absenceIn } from '../members/absence.ts';
+import { describeMissingVoters } from '../members/absence.ts';
 import { MemberMemory } from '../members/member-memory.ts';
 import { MemberQuestions } from '../members/member-questions.ts';
 import { Membership } from '../members/membership.ts';
@@ -47,10 +47,10 @@ import { Presences } from '../members/presences.ts';
 import { runAudited } from '../members/run-audited.ts';
 import { Age } from '../status/age.ts';
 import { describeCatchUp } from '../status/catch-up-text.ts';
-import { GroupEvents, type GroupNow } from '../status/events.ts';
+import { type CurrentGroupState, GroupEvents } from '../status/events.ts';
 import { Health } from '../status/health.ts';
 import { NodeState } from '../status/node-state.ts';
-import { ViewNews } from '../status/view-news.ts';
+import { ViewEvents } from '../status/view-events.ts';
 import { MemberTopics } from '../topics/member-topics.ts';
 import { Arrivals } from './arrivals.ts';
 import { Bonds } from './bonds.ts';
@@ -68,7 +68,7 @@ import { syncPortOf } from './sync-port.ts';
  * One group on one node. It creates the components and serves as their shared context. Inputs are handled as they arrive; work that can be
  * batched (proposals, reads, timers) is done once, at the end of the event loop turn.
  */
-export class GroupRuntime implements GroupComponents, GroupNow {
+export class GroupRuntime implements GroupComponents, CurrentGroupState {
   readonly options: RuntimeOptions;
   readonly self: MemberKey;
   readonly platform: Platform;
@@ -103,7 +103,7 @@ export class GroupRuntime implements GroupComponents, GroupNow {
   transportGroup: TransportGroup | null = null;
   replica: Replica | null = null;
   sync: SyncHost | null = null;
-  readonly #news: ViewNews;
+  readonly #news: ViewEvents;
   /** The restored state, kept until the replica takes it over. */
   #restored: Restored = { type: 'log' };
   #turnDue = false;
@@ -156,7 +156,7 @@ export class GroupRuntime implements GroupComponents, GroupNow {
       this,
       this.commands,
       this.backlog,
-      onlyReadable(machine),
+      rejectUndecodable(machine),
       this.slowCommands,
     );
     this.membership = new Membership(options, this, {
@@ -170,7 +170,7 @@ export class GroupRuntime implements GroupComponents, GroupNow {
       removed: (at) => platform.scheduler.endOfTurn(() => this.endings.leave(at)),
     });
     this.age = new Age(() => clock.now());
-    this.#news = new ViewNews(clock, (news) => this.events.emit(news));
+    this.#news = new ViewEvents(clock, (news) => this.events.emit(news));
     this.ownCluster = new OwnCluster(options, this, {
       bonds: this.bonds,
       wire: this.wire,
@@ -226,7 +226,7 @@ export class GroupRuntime implements GroupComponents, GroupNow {
     if (unsafe !== null) return new SmaltiError('OFFLINE', unsafe, { retryable: true });
     if (this.online) return null;
     const isThere = (key: MemberKey): boolean => key === this.self || this.bonds.get(key) !== undefined;
-    const absence = absenceIn(this.consensus.configuration, isThere);
+    const absence = describeMissingVoters(this.consensus.configuration, isThere);
     const state = absence === null || catchUp === null ? (absence ?? catchUp) : `${absence}; ${catchUp}`;
     return offlineReasonOf(this.bonds.lastRefusal, this.ownCluster.founding, state);
   }

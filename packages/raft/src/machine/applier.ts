@@ -32,7 +32,7 @@ import {
   violated,
 } from '@smalti/core';
 import type { Platform } from '../api/options.ts';
-import { resultBy, resultIn } from '../calls/command-results.ts';
+import { lookUpResult, resultOfVerdict } from '../calls/command-results.ts';
 import type { Commands } from '../calls/commands.ts';
 import type { CommandResult, Request } from '../calls/request.ts';
 import { discard, type InitialState, type Loaded } from '../checkpoints/load.ts';
@@ -217,7 +217,7 @@ export class Applier {
     this.version.installed(root?.machine.version ?? 1);
     this.#target = Math.max(this.#target, at.index) as Index;
     this.#runs.clear();
-    this.#waiting.skipped(at, (key, sequence) => resultIn(sessions, key, sequence, machine.results));
+    this.#waiting.skipped(at, (key, sequence) => lookUpResult(sessions, key, sequence, machine.results));
     this.#watches.installed(at);
     this.#deps.applied(at);
     return true;
@@ -401,7 +401,7 @@ export class Applier {
     if (verdict.type === 'unknown') this.#waiting.unknown(place);
     // Decode a stored result only if a caller is waiting for it.
     else if (verdict.type !== 'replied' || this.#waiting.find(session, sequence) !== undefined) {
-      const result = resultBy(verdict, this.#machine.results);
+      const result = resultOfVerdict(verdict, this.#machine.results);
       if (result !== null) this.#waiting.settled(session, sequence, result);
     }
   }

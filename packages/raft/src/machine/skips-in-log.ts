@@ -1,5 +1,6 @@
 import {
   type Anchor,
+  type ChunkName,
   type Cursor,
   decodeOutcome,
   decodeSkip,
@@ -8,7 +9,6 @@ import {
   type GroupLog,
   type Index,
   nameOfEntry,
-  type PartName,
   payloadOf,
   type Scheduler,
   type Skip,
@@ -31,7 +31,7 @@ export interface SkipAt {
 interface AgreedAt {
   readonly at: Cursor;
   readonly marker: Index;
-  readonly root: PartName;
+  readonly root: ChunkName;
   /**
    * False if another checkpoint marker entry lies between this checkpoint's marker and its outcome entry. Applying the outcome entry
    * then has no effect.

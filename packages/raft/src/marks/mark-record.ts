@@ -166,7 +166,7 @@ export function decodeMarks(bytes: Uint8Array): MarkRecord {
  *
  * @param record the bytes of the store's `LogStore.record`.
  */
-export function wentBack(record: Uint8Array, group: GroupId): boolean {
+export function isRolledBack(record: Uint8Array, group: GroupId): boolean {
   const { sure } = decodeMarks(record);
   return sure !== null && !sure.includes(group);
 }

@@ -2,7 +2,10 @@ import { type Configuration, keyOf, type Member, type MemberKey } from '@smalti/
 import { hasQuorum } from '../engine/state/quorum.ts';
 
 /** Describes the missing voters if too few voters are present for a quorum; otherwise returns null. */
-export function absenceIn(configuration: Configuration, isThere: (key: MemberKey) => boolean): string | null {
+export function describeMissingVoters(
+  configuration: Configuration,
+  isThere: (key: MemberKey) => boolean,
+): string | null {
   if (hasQuorum(configuration, isThere)) return null;
   const { voters, outgoing } = configuration;
   const short = hasQuorum({ ...configuration, outgoing: [] }, isThere) ? outgoing : voters;

@@ -14,8 +14,8 @@ import {
   toPeerId,
 } from '@smalti/core';
 import { MAX_MEMBER_CHANGES } from '@smalti/wire';
+import type { AdminOperation, AdminOperationOptions } from '../api/admin-operations.ts';
 import type { CallOptions } from '../api/options.ts';
-import type { Order, OrderOptions } from '../api/orders.ts';
 import { checkCallOptions } from '../api/wait-for.ts';
 import type { MemberChange } from '../engine/membership/membership.ts';
 import type { GroupContext } from '../group/context.ts';
@@ -24,13 +24,13 @@ import { type AuditCallback, describeChanges, runAudited } from './run-audited.t
 import { checkVoters } from './voter-count.ts';
 
 /** Options for a membership change. */
-export interface ChangeOptions extends OrderOptions {
+export interface ChangeOptions extends AdminOperationOptions {
   /** Makes the change even if it is risky: the new voters are unreachable or far behind, or the leader removes itself. Default false. */
   readonly force?: boolean;
 }
 
 /** Options for {@link Members.leave}. */
-export interface LeaveOptions extends OrderOptions {
+export interface LeaveOptions extends AdminOperationOptions {
   /** Leaves without a replacement if none is ready, so that the group has one voter fewer. Default false. */
   readonly force?: boolean;
   /**
@@ -83,13 +83,13 @@ export interface Members {
   /** Applies several changes atomically. */
   change(changes: readonly MemberChange[], options?: ChangeOptions): Promise<Index>;
   /** Transfers leadership to this voter, or to the best one available. Resolves when the new leader has taken over. */
-  transfer(to?: string, options?: OrderOptions): Promise<void>;
+  transfer(to?: string, options?: AdminOperationOptions): Promise<void>;
   /**
    * Sets the number of voters that the group aims for, which must be odd. The autopilot promotes learners until that number is reached.
    * Lowering the number demotes no running voter, but lets voters leave without a replacement. Once a target is set, nodes of release
    * 0.2.0 or older cannot connect.
    */
-  setVoters(count: number, options?: OrderOptions): Promise<Index>;
+  setVoters(count: number, options?: AdminOperationOptions): Promise<Index>;
   /**
    * Removes this node for good; its group then ends with `REMOVED`. A leader transfers leadership first. A voter is replaced by a
    * caught-up learner, and waits for such a learner unless the group has more voters than its target. After `TIMEOUT`
@@ -101,7 +101,7 @@ export interface Members {
    * nodes, and only if no cluster exists: discovery cannot prove that. The permission ends with the call, or when the discovered nodes
    * change. On a node that belongs to a cluster, it only returns the id.
    */
-  init(options?: OrderOptions): Promise<ClusterId>;
+  init(options?: AdminOperationOptions): Promise<ClusterId>;
 }
 
 /** Implements {@link Members} with requests to the leader. */
@@ -157,14 +157,14 @@ export class GroupMembers implements Members {
     return this.#order('members', describeChanges(changes), options, () => this.#change(changes, options));
   }
 
-  async transfer(to?: string, options: OrderOptions = {}): Promise<void> {
+  async transfer(to?: string, options: AdminOperationOptions = {}): Promise<void> {
     return this.#order('transfer', `transfer to ${to ?? 'the most up-to-date voter'}`, options, async () => {
       if (to !== undefined) checkName(to);
       await this.#requests.ask({ type: 'transfer', to: to ?? null }, options);
     });
   }
 
-  async setVoters(count: number, options: OrderOptions = {}): Promise<Index> {
+  async setVoters(count: number, options: AdminOperationOptions = {}): Promise<Index> {
     return this.#order('members', `set the voters to ${count}`, options, () => {
       checkVoters(count);
       return this.#requests.ask({ type: 'set-voters', count }, options);
@@ -175,14 +175,14 @@ export class GroupMembers implements Members {
     return this.#order('members', 'leave', options, () => this.#lifecycle.leave(options));
   }
 
-  async init(options: OrderOptions = {}): Promise<ClusterId> {
+  async init(options: AdminOperationOptions = {}): Promise<ClusterId> {
     return this.#order('members', 'init', options, () => this.#lifecycle.init(options));
   }
 
   #order<T>(
-    order: Order['order'],
+    order: AdminOperation['order'],
     detail: string,
-    options: OrderOptions,
+    options: AdminOperationOptions,
     work: () => Promise<T>,
   ): Promise<T> {
     return runAudited(this.#audit, { order, detail, by: options?.by }, async () => {

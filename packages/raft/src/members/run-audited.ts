@@ -1,14 +1,17 @@
 import { memberKey, type SmaltiError } from '@smalti/core';
-import type { Order } from '../api/orders.ts';
+import type { AdminOperation } from '../api/admin-operations.ts';
 import type { MemberChange } from '../engine/membership/membership.ts';
 
 /** The audit callback for administrative operations on this node, or null. */
-export type AuditCallback = ((order: Order) => void) | null;
+export type AuditCallback = ((order: AdminOperation) => void) | null;
 
 /** Runs an administrative operation, and reports its success or failure to the audit callback. */
 export async function runAudited<T>(
   audit: AuditCallback,
-  { by = 'the program', ...order }: Pick<Order, 'order' | 'detail'> & { readonly by?: string | undefined },
+  {
+    by = 'the program',
+    ...order
+  }: Pick<AdminOperation, 'order' | 'detail'> & { readonly by?: string | undefined },
   work: () => Promise<T>,
 ): Promise<T> {
   let failure: SmaltiError | null = null;

@@ -28,7 +28,7 @@ export interface ArchivedEntries {
  * Copies archived entries into the log of a new cluster, where they are committed. A later skip of a copied command is appended too,
  * because the new cluster's state machine would fail at that command.
  *
- * @param log a log that was reset to the result of {@link goOnFrom} for the checkpoint. After an error, it must be discarded.
+ * @param log a log that was reset to the result of {@link continueFromCheckpoint} for the checkpoint. After an error, it must be discarded.
  * @throws SmaltiError `STORAGE_CORRUPT`, `STORAGE_VERSION`, or the errors of the log and of `batches`.
  */
 export async function appendArchived(

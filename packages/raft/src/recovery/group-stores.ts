@@ -1,8 +1,8 @@
 import {
-  DamagedPart,
+  type ChunkName,
+  DamagedChunk,
   type GroupLog,
   type Hasher,
-  type PartName,
   type ReachStep,
   reach,
   SmaltiError,
@@ -11,7 +11,7 @@ import {
 import { settled } from '../group/settled.ts';
 
 /** The number of chunks read in one batch. Together with the maximum chunk size, it bounds memory use. */
-const PARTS_PER_READ = 64;
+const CHUNKS_PER_READ = 64;
 
 /** A node's stores for one group. They must be open, and not in use elsewhere. */
 export interface GroupStores {
@@ -25,11 +25,11 @@ export interface GroupStores {
  *
  * @throws SmaltiError `STORAGE_CORRUPT` if a chunk is missing or damaged, with its name in `details.part`.
  */
-export async function* partsBelow(
+export async function* chunksBelow(
   store: Pick<SnapshotStore, 'get'>,
-  root: PartName,
+  root: ChunkName,
   hasher: Hasher,
-): AsyncGenerator<ReadonlyMap<PartName, Uint8Array>, void> {
+): AsyncGenerator<ReadonlyMap<ChunkName, Uint8Array>, void> {
   const search = reach(root, hasher, () => false);
   try {
     let step: IteratorResult<ReachStep, void> = search.next();
@@ -37,37 +37,37 @@ export async function* partsBelow(
       if ('get' in step.value) {
         // A repetitive value has equal chunks, so a name can occur twice.
         const { get } = step.value;
-        const parts = await getAll(store, [...new Set(get)]);
-        step = search.next(get.map((name) => parts.get(name) ?? null));
+        const chunks = await getAll(store, [...new Set(get)]);
+        step = search.next(get.map((name) => chunks.get(name) ?? null));
         continue;
       }
       const names = [...new Set(step.value.names)];
-      for (let at = 0; at < names.length; at += PARTS_PER_READ) {
-        yield await getAll(store, names.slice(at, at + PARTS_PER_READ));
+      for (let at = 0; at < names.length; at += CHUNKS_PER_READ) {
+        yield await getAll(store, names.slice(at, at + CHUNKS_PER_READ));
       }
       step = search.next();
     }
   } catch (error) {
-    throw error instanceof DamagedPart ? damaged(error.part, error.message, error) : error;
+    throw error instanceof DamagedChunk ? damaged(error.part, error.message, error) : error;
   }
 }
 
 /** Reads chunks with distinct names, and returns them in the same order. */
 async function getAll(
   store: Pick<SnapshotStore, 'get'>,
-  names: readonly PartName[],
-): Promise<ReadonlyMap<PartName, Uint8Array>> {
+  names: readonly ChunkName[],
+): Promise<ReadonlyMap<ChunkName, Uint8Array>> {
   const found = await Promise.all(
     names.map((name) => settled<Uint8Array | null>((done) => store.get(name, done))),
   );
   return new Map(names.map((name, i) => [name, found[i] ?? refuse(name)]));
 }
 
-function refuse(part: PartName): never {
-  throw damaged(part, `chunk ${part}: it is missing`);
+function refuse(chunk: ChunkName): never {
+  throw damaged(chunk, `chunk ${chunk}: it is missing`);
 }
 
-function damaged(part: PartName, what: string, cause?: unknown): SmaltiError {
+function damaged(chunk: ChunkName, what: string, cause?: unknown): SmaltiError {
   const message = `a checkpoint is damaged: ${what}`;
-  return new SmaltiError('STORAGE_CORRUPT', message, { cause, details: { part } });
+  return new SmaltiError('STORAGE_CORRUPT', message, { cause, details: { part: chunk } });
 }

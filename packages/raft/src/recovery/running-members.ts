@@ -12,7 +12,7 @@ import {
   toHex,
 } from '@smalti/core';
 import { GROUP_PROTOCOL, OLDEST_GROUP_PROTOCOL } from '@smalti/wire';
-import type { Remains } from './remains.ts';
+import type { SurvivingReplica } from './surviving-replica.ts';
 
 /** The refusal codes which show that the answering node belongs, or may belong, to the cluster. */
 const OF_MEMBERS: ReadonlySet<Refusal['code']> = new Set(['ALREADY_BONDED', 'BAD_PROOF', 'VERSION_MISMATCH']);
@@ -40,7 +40,7 @@ export interface FindRunningOptions {
  * Only the handshake is sent, so the members' state does not change.
  */
 export async function findRunning(
-  { cluster, group, configuration }: Pick<Remains, 'cluster' | 'group' | 'configuration'>,
+  { cluster, group, configuration }: Pick<SurvivingReplica, 'cluster' | 'group' | 'configuration'>,
   { self, network, keys, transport, clock, random, withinMs }: FindRunningOptions,
 ): Promise<readonly PeerId[]> {
   const members = membersOf(configuration).filter(({ address }) => address !== '');

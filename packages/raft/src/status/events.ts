@@ -1,18 +1,18 @@
 import { type Clock, type Cursor, checkOptionsObject, type PeerId, SmaltiError } from '@smalti/core';
-import type { EventOptions, GroupEvent, GroupNews } from '../api/events.ts';
+import type { EventOptions, GroupEvent, GroupEventBody } from '../api/events.ts';
 import type { Role } from '../api/options.ts';
 import { checkSignal } from '../api/wait-for.ts';
 import type { Position } from '../api/when.ts';
 import { streamOf } from './stream.ts';
 
 /** An internal event: either a public event or a change of a log position. Log positions change too often to be public events. */
-export type Happening =
-  | GroupNews
+export type InternalEvent =
+  | GroupEventBody
   | { readonly type: 'safe' }
   | { readonly type: 'position'; readonly position: Position; readonly from: Cursor; readonly to: Cursor };
 
-/** The group's current state. Each {@link Happening} reports a change to this state. */
-export interface GroupNow {
+/** The group's current state. Each {@link InternalEvent} reports a change to this state. */
+export interface CurrentGroupState {
   readonly leader: PeerId | null;
   readonly leads: boolean;
   readonly role: Role;
@@ -26,7 +26,7 @@ export interface GroupNow {
   position(position: Position): Cursor;
 }
 
-type Listener = (event: Happening) => void;
+type Listener = (event: InternalEvent) => void;
 type End = (why: SmaltiError) => void;
 
 /** Delivers a group's events to listeners in order, and notifies them when the group ends. */
@@ -34,7 +34,7 @@ export class GroupEvents {
   readonly #listeners = new Set<Listener>();
   readonly #ends = new Set<End>();
   #over: SmaltiError | null = null;
-  #lastEvent: GroupNews | null = null;
+  #lastEvent: GroupEventBody | null = null;
 
   /** True if there is a listener. Hot paths do not create events otherwise. */
   get hasListeners(): boolean {
@@ -47,7 +47,7 @@ export class GroupEvents {
   }
 
   /** The event `stopped` or `removed` with which the group has ended, or null. */
-  get lastEvent(): GroupNews | null {
+  get lastEvent(): GroupEventBody | null {
     return this.#lastEvent;
   }
 
@@ -61,7 +61,7 @@ export class GroupEvents {
     };
   }
 
-  emit(event: Happening): void {
+  emit(event: InternalEvent): void {
     if (event.type === 'stopped' || event.type === 'removed') this.#lastEvent = event;
     for (const listener of [...this.#listeners]) listener(event);
   }
@@ -95,7 +95,7 @@ export function eventStream(
     options: signal === undefined ? {} : { signal },
     keep: (kept, event) => keep(kept, event, buffer),
     begin: (give, end) => {
-      const listener = (news: Happening): void => {
+      const listener = (news: InternalEvent): void => {
         if (news.type !== 'position' && news.type !== 'safe') give({ ...news, time: clock.wallNow() });
       };
       // The last event carries the reason of a failure, so the stream does not throw it.

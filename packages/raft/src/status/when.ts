@@ -1,26 +1,26 @@
 import type { Clock, Cursor, PeerId, SmaltiError } from '@smalti/core';
-import { callError, gaveUp, isFailure, notYet } from '../api/errors.ts';
+import { callError, isFailure, notYetError, waitAborted } from '../api/errors.ts';
 import type { CallOptions, Role } from '../api/options.ts';
 import { atOnce, checkCallOptions, type WaitEnds, waitFor } from '../api/wait-for.ts';
 import type { Position, Reached, When } from '../api/when.ts';
-import type { GroupEvents, GroupNow, Happening } from './events.ts';
+import type { CurrentGroupState, GroupEvents, InternalEvent } from './events.ts';
 import { newest, streamOf } from './stream.ts';
 
 /**
  * Returns the result of a wait if the event ends that wait, and otherwise null. A wait without a timeout lasts until it is aborted or
  * the group closes.
  */
-type Test<T> = (event: Happening) => { readonly value: T } | null;
+type Test<T> = (event: InternalEvent) => { readonly value: T } | null;
 
-function movedTo(event: Happening, position: Position): { readonly value: Cursor } | null {
+function movedTo(event: InternalEvent, position: Position): { readonly value: Cursor } | null {
   return event.type === 'position' && event.position === position ? { value: event.to } : null;
 }
 
-function advancedTo(event: Happening, position: Position): { readonly value: Cursor } | null {
+function advancedTo(event: InternalEvent, position: Position): { readonly value: Cursor } | null {
   return event.type === 'position' && event.to.index > event.from.index ? movedTo(event, position) : null;
 }
 
-function revertedTo(event: Happening): { readonly value: Cursor } | null {
+function revertedTo(event: InternalEvent): { readonly value: Cursor } | null {
   return event.type === 'position' && event.to.index < event.from.index ? movedTo(event, 'log') : null;
 }
 
@@ -32,10 +32,10 @@ function checkPosition(position: Position): void {
 /** Implements {@link When}. */
 export class GroupWhen implements When {
   readonly #events: GroupEvents;
-  readonly #now: GroupNow;
+  readonly #now: CurrentGroupState;
   readonly #clock: Clock;
 
-  constructor(events: GroupEvents, now: GroupNow, clock: Clock) {
+  constructor(events: GroupEvents, now: CurrentGroupState, clock: Clock) {
     this.#events = events;
     this.#now = now;
     this.#clock = clock;
@@ -154,7 +154,7 @@ export class GroupWhen implements When {
   #stream<T>(
     position: Position | null,
     options: CallOptions,
-    begin: (give: (value: T) => void) => (event: Happening) => void,
+    begin: (give: (value: T) => void) => (event: InternalEvent) => void,
   ): AsyncIterable<T> {
     checkCallOptions(options);
     if (position !== null) checkPosition(position);
@@ -198,8 +198,8 @@ export class GroupWhen implements When {
   ): Promise<T> {
     const ends: WaitEnds = {
       outcome: 'none',
-      gaveUp: () => gaveUp(this.#now.offlineReason()),
-      late: () => notYet(options.timeoutMs ?? 0, this.#now.offlineReason()),
+      gaveUp: () => waitAborted(this.#now.offlineReason()),
+      late: () => notYetError(options.timeoutMs ?? 0, this.#now.offlineReason()),
     };
     return waitFor<T>(this.#clock, options, ends, (resolve, reject) => {
       if (position !== null) checkPosition(position);

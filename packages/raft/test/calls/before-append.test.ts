@@ -1,6 +1,6 @@
 import { encodeEnvelope, jsonCodec, type MemberKey, textCodec } from '@smalti/core';
 import { expect, it } from 'vitest';
-import { onlyReadable } from '../../src/calls/before-append.ts';
+import { rejectUndecodable } from '../../src/calls/before-append.ts';
 
 it('H31: a forwarded command that cannot be decoded is not appended', () => {
   const commands = {
@@ -13,7 +13,7 @@ it('H31: a forwarded command that cannot be decoded is not appended', () => {
   const place = { part: 0, of: 1, origin: '0'.repeat(16), request: 1 };
   const envelopeOf = (first: number): Uint8Array =>
     encodeEnvelope({ type: 'plain', ...place, command: Uint8Array.of(first) });
-  const look = onlyReadable({ commands });
+  const look = rejectUndecodable({ commands });
   const [good, bad] = [envelopeOf(65), envelopeOf(0)];
   const follower = 'n2@1' as MemberKey;
   expect(look(good, follower)).toBe(good);
@@ -25,7 +25,7 @@ it('H31: a forwarded command that cannot be decoded is not appended', () => {
 it('a leader refuses a forwarded empty command if the machine uses jsonCodec', () => {
   const place = { part: 0, of: 1, origin: '0'.repeat(16), request: 1 };
   const empty = encodeEnvelope({ type: 'plain', ...place, command: new Uint8Array(0) });
-  expect(() => onlyReadable({ commands: jsonCodec() })(empty, 'n2@1' as MemberKey)).toThrow(
+  expect(() => rejectUndecodable({ commands: jsonCodec() })(empty, 'n2@1' as MemberKey)).toThrow(
     expect.objectContaining({ code: 'ENCODING', outcome: 'not-applied' }),
   );
 });

@@ -4,7 +4,7 @@ import {
   type Entry,
   type Index,
   noopMachine,
-  type SyncFarewell,
+  type SyncCloseContext,
   textCodec,
 } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
@@ -142,7 +142,7 @@ describe('a context', () => {
   it.each(['poll', 'engine', 'group'] as const)(
     'H27: can send a final message to peers: ended by %s',
     async (by) => {
-      const last: SyncFarewell<string>[] = [];
+      const last: SyncCloseContext<string>[] = [];
       const sync = new Scripted('replay', {
         session: {
           ...(by === 'poll' && { poll: () => ({ done: cursor(1, 1) }) }),

@@ -2,12 +2,12 @@ import { type Anchor, cursor, SmaltiError } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import { diskFull, type FakeEngineSession } from './support/engine-session.ts';
 import { report } from './support/report.ts';
-import { FakeSnapshots, part } from './support/snapshots.ts';
+import { chunkName, FakeSnapshots } from './support/snapshots.ts';
 import { Scripted, type SessionCx } from './support/strategy.ts';
 import { codeOf, World } from './support/world.ts';
 
 const MINUTES = 120_000;
-const ANCHOR: Anchor = { at: cursor(2, 5), root: part(7) };
+const ANCHOR: Anchor = { at: cursor(2, 5), root: chunkName(7) };
 
 interface Setup {
   readonly world: World;
@@ -76,19 +76,19 @@ describe('the checkpoints of a session', () => {
   it('are not served by a diverged node, but are available for its own repair', async () => {
     const all = await setup();
     const { world, sync, store, cx } = all;
-    store.all.push({ anchor: cursor(1, 2), root: part(1), format: 1, bytes: 9, agreed: true });
-    store.parts.set(part(1), new Uint8Array(9));
+    store.all.push({ anchor: cursor(1, 2), root: chunkName(1), format: 1, bytes: 9, agreed: true });
+    store.chunks.set(chunkName(1), new Uint8Array(9));
     const seen = async () => {
       const served = sync.providerCx?.snapshots;
       const got: number[] = [];
       const keep = (who: 'others' | 'own') => (_: unknown, bytes: Uint8Array | null) =>
         void got.push(who === 'others' ? (bytes?.length ?? 0) : -(bytes?.length ?? 0));
-      served?.get(part(1), keep('others'));
-      cx.snapshots?.get(part(1), keep('own'));
+      served?.get(chunkName(1), keep('others'));
+      cx.snapshots?.get(chunkName(1), keep('own'));
       for (const answer of store.gets.splice(0)) answer();
       await world.run();
       got.sort((a, b) => a - b);
-      return [served?.manifests().length, served?.has(part(1)), cx.snapshots?.manifests().length, got];
+      return [served?.manifests().length, served?.has(chunkName(1)), cx.snapshots?.manifests().length, got];
     };
     expect(await seen()).toEqual([1, true, 1, [-9, 9]]);
     world.diverged = true;
@@ -99,12 +99,12 @@ describe('the checkpoints of a session', () => {
 
   it('are exposed unchanged', async () => {
     const all = await setup();
-    const manifest = { anchor: cursor(1, 2), root: part(1), format: 1, bytes: 9, agreed: true };
+    const manifest = { anchor: cursor(1, 2), root: chunkName(1), format: 1, bytes: 9, agreed: true };
     all.store.all.push(manifest);
-    all.store.parts.set(part(1), new Uint8Array(9));
+    all.store.chunks.set(chunkName(1), new Uint8Array(9));
     const [seen] = snapshots(all).manifests();
     expect(seen).toEqual({ ...manifest });
-    expect([snapshots(all).has(part(1)), snapshots(all).has(part(2))]).toEqual([true, false]);
+    expect([snapshots(all).has(chunkName(1)), snapshots(all).has(chunkName(2))]).toEqual([true, false]);
     expect(() => snapshots(all).has('../../etc' as never)).toThrow(RangeError);
     expect(all.sync.providerCx?.snapshots?.manifests()).toEqual([manifest]);
     expect(all.sync.providerCx?.snapshots).not.toHaveProperty('put');
@@ -113,31 +113,31 @@ describe('the checkpoints of a session', () => {
   it('are read during its turns, 256 at a time', async () => {
     const all = await setup();
     const lengths: (number | null)[] = [];
-    all.store.parts.set(part(1), new Uint8Array(9));
+    all.store.chunks.set(chunkName(1), new Uint8Array(9));
     for (let i = 0; i < 256; i++) {
-      snapshots(all).get(part(i === 0 ? 1 : 2), (_, bytes) => lengths.push(bytes?.length ?? null));
+      snapshots(all).get(chunkName(i === 0 ? 1 : 2), (_, bytes) => lengths.push(bytes?.length ?? null));
     }
-    expect(codeOf(() => snapshots(all).get(part(1), () => {}))).toBe('SYNC_REFUSED');
+    expect(codeOf(() => snapshots(all).get(chunkName(1), () => {}))).toBe('SYNC_REFUSED');
     for (const answer of all.store.gets.splice(0)) answer();
     expect(lengths).toEqual([]);
     await all.world.run();
     expect(lengths).toEqual([9, ...Array.from({ length: 255 }, () => null)]);
-    snapshots(all).get(part(1), () => {});
+    snapshots(all).get(chunkName(1), () => {});
     expect(all.store.gets).toHaveLength(1);
   });
 
   it('H20: are stored 16 MiB at a time, except for a single larger put', async () => {
     const all = await setup();
     const { answers, done } = reported();
-    const large = new Map([[part(1), new Uint8Array(17 * 1024 * 1024)]]);
+    const large = new Map([[chunkName(1), new Uint8Array(17 * 1024 * 1024)]]);
     snapshots(all).put(large, done);
-    expect(codeOf(() => snapshots(all).put(new Map([[part(2), new Uint8Array(1)]]), done))).toBe(
+    expect(codeOf(() => snapshots(all).put(new Map([[chunkName(2), new Uint8Array(1)]]), done))).toBe(
       'SYNC_REFUSED',
     );
     all.store.puts.shift()?.();
     await all.world.run();
     expect(answers).toEqual([null]);
-    snapshots(all).put(new Map([[part(2), new Uint8Array(1)]]), done);
+    snapshots(all).put(new Map([[chunkName(2), new Uint8Array(1)]]), done);
     all.store.puts.shift()?.(diskFull());
     await all.world.run();
     expect(answers[1]?.code).toBe('STORAGE_FULL');
@@ -147,14 +147,14 @@ describe('the checkpoints of a session', () => {
     const broken = new SmaltiError('STORAGE_FAILED', 'the disk is gone');
     const all = await setup();
     const { answers, done } = reported();
-    snapshots(all).put(new Map([[part(1), new Uint8Array(1)]]), done);
+    snapshots(all).put(new Map([[chunkName(1), new Uint8Array(1)]]), done);
     all.store.puts.shift()?.(broken);
     expect(all.world.faults).toEqual([broken]);
     await all.world.run();
     expect(answers).toEqual([broken]);
 
     const late = await setup();
-    snapshots(late).put(new Map([[part(1), new Uint8Array(1)]]), done);
+    snapshots(late).put(new Map([[chunkName(1), new Uint8Array(1)]]), done);
     late.world.host.close();
     late.store.puts.shift()?.(broken);
     await late.world.run();
@@ -162,8 +162,8 @@ describe('the checkpoints of a session', () => {
 
     const reading = await setup();
     reading.store.refusal = broken;
-    snapshots(reading).get(part(1), () => {});
-    reading.sync.providerCx?.snapshots?.get(part(1), () => {});
+    snapshots(reading).get(chunkName(1), () => {});
+    reading.sync.providerCx?.snapshots?.get(chunkName(1), () => {});
     for (const answer of reading.store.gets.splice(0)) answer();
     expect(reading.world.faults).toEqual([broken, broken]);
   });
@@ -171,7 +171,7 @@ describe('the checkpoints of a session', () => {
   it('do not stop the group on a temporary error', async () => {
     const all = await setup();
     for (const error of [diskFull(), new SmaltiError('STORAGE_CLOSED', 'closed')]) {
-      snapshots(all).put(new Map([[part(1), new Uint8Array(1)]]), () => {});
+      snapshots(all).put(new Map([[chunkName(1), new Uint8Array(1)]]), () => {});
       all.store.puts.shift()?.(error);
       await all.world.run();
     }
@@ -180,10 +180,10 @@ describe('the checkpoints of a session', () => {
 
   it('H27: are retained by leases that expire within two minutes of its end', async () => {
     const all = await setup();
-    const lease = snapshots(all).lease(part(1), Number.POSITIVE_INFINITY);
+    const lease = snapshots(all).lease(chunkName(1), Number.POSITIVE_INFINITY);
     const other = snapshots(all).lease(null, 500);
     const [first, second] = all.store.leases;
-    expect([first?.root, first?.until, second?.until]).toEqual([part(1), MINUTES, 500]);
+    expect([first?.root, first?.until, second?.until]).toEqual([chunkName(1), MINUTES, 500]);
     await all.world.run(100);
     lease.renew(10 * MINUTES);
     expect(first?.until).toBe(MINUTES + 100);
@@ -208,14 +208,14 @@ describe('the checkpoints of a session', () => {
     const all = await setup();
     const view = snapshots(all);
     const { answers, done } = reported();
-    view.put(new Map([[part(1), new Uint8Array(1)]]), done);
-    view.get(part(1), (error) => answers.push(error));
+    view.put(new Map([[chunkName(1), new Uint8Array(1)]]), done);
+    view.get(chunkName(1), (error) => answers.push(error));
     all.world.host.sessionOver(all.engineSession.epoch, 'elected');
     all.store.puts.shift()?.();
     all.store.gets.shift()?.();
     await all.world.run();
     expect(answers).toEqual([]);
-    expect(codeOf(() => view.has(part(1)))).toBe('CONTEXT_REVOKED');
+    expect(codeOf(() => view.has(chunkName(1)))).toBe('CONTEXT_REVOKED');
     expect(codeOf(() => view.manifests())).toBe('CONTEXT_REVOKED');
     expect(codeOf(() => view.put(new Map(), () => {}))).toBe('CONTEXT_REVOKED');
     expect(codeOf(() => view.lease(null, 1))).toBe('CONTEXT_REVOKED');
@@ -241,7 +241,7 @@ describe('an install', () => {
   it('runs one at a time, and a refusal is delivered asynchronously with its reason', async () => {
     const all = await setup();
     const { answers, done } = reported();
-    all.cx.install({ at: ANCHOR.at, root: part(8) }, done);
+    all.cx.install({ at: ANCHOR.at, root: chunkName(8) }, done);
     all.cx.install({ at: ANCHOR.at, root: 'x' } as never, done);
     all.cx.install(null as never, done);
     all.cx.install(ANCHOR, () => {});
@@ -255,15 +255,15 @@ describe('an install', () => {
     expect(codeOf(() => all.cx.install(ANCHOR, null as never))).toBe('TypeError');
   });
 
-  it('names a missing part, and can be retried', async () => {
+  it('names a missing chunk, and can be retried', async () => {
     const all = await setup();
     const { answers, done } = reported();
     all.cx.install(ANCHOR, done);
     all.engineSession.installed(
-      new SmaltiError('SYNC_REFUSED', 'a part is missing', { details: { part: part(3) } }),
+      new SmaltiError('SYNC_REFUSED', 'a chunk is missing', { details: { part: chunkName(3) } }),
     );
     await all.world.run();
-    expect(answers[0]?.details).toMatchObject({ part: part(3) });
+    expect(answers[0]?.details).toMatchObject({ part: chunkName(3) });
     all.cx.install(ANCHOR, done);
     all.engineSession.installed();
     await all.world.run();
@@ -323,7 +323,7 @@ describe('an install', () => {
   });
 });
 
-describe('parts', () => {
+describe('chunks', () => {
   it('reset the stall timer indefinitely if they are new and durable, but not if they already existed', async () => {
     for (const fresh of [true, false]) {
       const all = await setup();
@@ -332,8 +332,8 @@ describe('parts', () => {
         if (all.sync.count('session 1 close') > 0) break;
         // The reported progress grows whether or not the session stores new chunks.
         all.cx.report(report(++bytes));
-        if (fresh) all.store.parts.clear();
-        all.cx.snapshots?.put(new Map([[part(1), new Uint8Array(1)]]), () => {});
+        if (fresh) all.store.chunks.clear();
+        all.cx.snapshots?.put(new Map([[chunkName(1), new Uint8Array(1)]]), () => {});
         all.store.puts.shift()?.();
         await all.world.run(500);
       }

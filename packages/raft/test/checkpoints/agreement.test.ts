@@ -1,10 +1,10 @@
 import {
+  type ChunkName,
   DEFAULT_CHECKPOINT_FORMAT,
   type EntryDraft,
   encodeOutcome,
   type Index,
   type MemberKey,
-  type PartName,
   type Term,
 } from '@smalti/core';
 import * as fc from 'fast-check';
@@ -15,7 +15,7 @@ import { BLANK } from '../../src/group/context.ts';
 import { configuration, key, namesOf } from '../engine/support/members.ts';
 
 const NAMES = namesOf(7);
-const ROOTS = ['x', 'y', 'z'] as PartName[];
+const ROOTS = ['x', 'y', 'z'] as ChunkName[];
 const subset = fc.subarray(NAMES);
 const configurations = fc
   .tuple(fc.subarray(NAMES, { minLength: 1 }), subset, subset)
@@ -28,9 +28,9 @@ const reported = fc
   .array(fc.option(fc.constantFrom(...ROOTS)), { minLength: NAMES.length, maxLength: NAMES.length })
   .map((roots) => NAMES.map((name, i) => [key(name), roots[i] ?? null] as const));
 
-type Reports = Map<MemberKey, PartName>;
+type Reports = Map<MemberKey, ChunkName>;
 
-function mapOf(list: readonly (readonly [MemberKey, PartName | null])[]): Reports {
+function mapOf(list: readonly (readonly [MemberKey, ChunkName | null])[]): Reports {
   return new Map(list.flatMap(([of, root]) => (root === null ? [] : [[of, root] as const])));
 }
 
@@ -62,7 +62,7 @@ describe('the verdict on reports', () => {
         const now = verdictOf(of, reports);
         if (now.type === 'agreed') return;
         // The best case for a root hash is that every member that has not reported yet will report that hash.
-        const possible = [...ROOTS, 'never seen' as PartName].some((root) => {
+        const possible = [...ROOTS, 'never seen' as ChunkName].some((root) => {
           const all = new Map(list.map(([member, was]) => [member, was ?? root]));
           return verdictOf(of, all).type === 'agreed';
         });
@@ -84,7 +84,7 @@ describe('the verdict on reports', () => {
 
   it('H40: is what a majority reported, even if the leader reported another root', () => {
     const of = configuration(['a', 'b', 'c']);
-    const [x, y] = ROOTS as [PartName, PartName, PartName];
+    const [x, y] = ROOTS as [ChunkName, ChunkName, ChunkName];
     const reports = new Map([
       [key('a'), x],
       [key('b'), y],
@@ -96,7 +96,7 @@ describe('the verdict on reports', () => {
 
 it('H40: a leader counts reports by the configuration at the marker, not by the newest one', () => {
   const term = 2 as Term;
-  const x = 'ab'.repeat(32) as PartName;
+  const x = 'ab'.repeat(32) as ChunkName;
   const open = { at: { index: 5, term }, configuration: configuration(['a', 'b', 'c']) };
   const roots: Reports = new Map([[key('a'), x]]);
   const outcomes: unknown[] = [];

@@ -1,9 +1,9 @@
 import {
   CheckpointCutter,
+  type ChunkName,
   decodeMarker,
   EntryKind,
   type Index,
-  type PartName,
   StateSection,
 } from '@smalti/core';
 import { Simulation, simHasher } from '@smalti/simulator';
@@ -11,7 +11,7 @@ import { describe, expect, it } from 'vitest';
 import type { Captured } from '../../src/checkpoints/capture.ts';
 import { Applying, Script } from '../group/support/applying.ts';
 
-function rootOf({ checkpoint }: Captured, stepBytes = 64 * 1024): PartName {
+function rootOf({ checkpoint }: Captured, stepBytes = 64 * 1024): ChunkName {
   const cutter = new CheckpointCutter(checkpoint);
   while (cutter.result === null) cutter.step(stepBytes);
   return cutter.result.name;
@@ -30,7 +30,7 @@ describe('a captured state', () => {
   it('H16: is the state at the marker, regardless of batching and of when it is chunked', async () => {
     const sim = new Simulation();
     const { script, marker } = scripted(500, 300);
-    const names: PartName[] = [];
+    const names: ChunkName[] = [];
     for (const batch of [1, 7, 64, 10_000]) {
       const one = await new Applying(script, { sim, batch }).run(sim);
       expect(one.markers.map(({ at }) => at.index)).toEqual([marker]);
@@ -45,7 +45,7 @@ describe('a captured state', () => {
 
   it('differs if a word, a session or the time differs', async () => {
     const sim = new Simulation();
-    const names = new Set<PartName>();
+    const names = new Set<ChunkName>();
     for (const [word, session] of [
       ['a', 1],
       ['b', 1],

@@ -2,11 +2,11 @@ import { THOROUGH } from '@smalti/config/thorough';
 import {
   type Anchor,
   CHECKPOINT_VERSION,
+  type ChunkName,
   DEFAULT_CHECKPOINT_FORMAT,
   EntryKind,
   encodeMarker,
   type Index,
-  type PartName,
   payloadOf,
   SmaltiError,
 } from '@smalti/core';
@@ -193,7 +193,7 @@ describe('the checkpoints of a group', () => {
     expect(leader.news.map(({ stage }) => stage)).toEqual(['agreed', 'diverged']);
     expect(leader.store.manifests()).toEqual([]);
     expect(leader.announced).toEqual([]);
-    const root = other.store.manifests()[0]?.root as PartName;
+    const root = other.store.manifests()[0]?.root as ChunkName;
     expect(leader.repairs[0]).toMatchObject({ root });
     expect(leader.checkpointer.status().diverged).toContain('diverged from the majority');
     const anchor = leader.repairs[0];
@@ -536,7 +536,7 @@ describe('a restart', () => {
     const node = world.at(2);
     world.follows = false;
     node.checkpointer.close(new Error('restarted') as never);
-    const damage = new SmaltiError('STORAGE_CORRUPT', 'a part is missing');
+    const damage = new SmaltiError('STORAGE_CORRUPT', 'a chunk is missing');
     node.begin({ everyEntries: 10 }).lacks(anchor, damage);
     await world.sim.runFor(12_000);
     expect(node.repairs).toEqual([anchor, anchor, anchor]);

@@ -1,9 +1,9 @@
-import { EntryKind, type Index, type PartName, type Term } from '@smalti/core';
+import { type ChunkName, EntryKind, type Index, type Term } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import { CheckpointsInLog } from '../../src/checkpoints/checkpoints-in-log.ts';
 import { command, configuration, framer, genesis } from '../engine/support/members.ts';
 
-const ROOT = 'ab'.repeat(32) as PartName;
+const ROOT = 'ab'.repeat(32) as ChunkName;
 
 function at(index: number) {
   return { index: index as Index, term: 1 as Term };

@@ -1,9 +1,9 @@
 import {
+  type ChunkName,
   type Clock,
   type Cursor,
   DEFAULT_CHECKPOINT_FORMAT,
   type Pacer,
-  type PartName,
   type SmaltiError,
   type SnapshotItem,
   type SnapshotSpan,
@@ -42,22 +42,22 @@ function bench({
   const under = { puts: 0, most: 0, bytes: 0, released: 0, memory: new Set<ArrayBufferLike>() };
   const watched: typeof store = Object.create(store, {
     put: {
-      value: (parts: ReadonlyMap<PartName, Uint8Array>, done: (error: SmaltiError | null) => void) => {
+      value: (chunks: ReadonlyMap<ChunkName, Uint8Array>, done: (error: SmaltiError | null) => void) => {
         under.puts += 1;
         under.most = Math.max(under.most, under.puts);
-        for (const { buffer } of parts.values()) under.memory.add(buffer);
+        for (const { buffer } of chunks.values()) under.memory.add(buffer);
         under.bytes = Math.max(
           under.bytes,
-          [...parts.values()].reduce((sum, { length }) => sum + length, 0),
+          [...chunks.values()].reduce((sum, { length }) => sum + length, 0),
         );
-        store.put(parts, (error) => {
+        store.put(chunks, (error) => {
           under.puts -= 1;
           done(error);
         });
       },
     },
     manifests: { value: () => store.manifests() },
-    lease: { value: (root: PartName | null, until: number) => store.lease(root, until) },
+    lease: { value: (root: ChunkName | null, until: number) => store.lease(root, until) },
     commit: { value: (...args: Parameters<typeof store.commit>) => store.commit(...args) },
   });
   const seen = { cut: [] as number[], gaveUp: [] as string[], notes: [] as string[], faults: [] as string[] };
@@ -118,7 +118,7 @@ describe('chunking', () => {
     expect([cutting.progress, under.released]).toEqual([null, 1]);
   });
 
-  it('H20: writes one batch of parts at a time, and has two in memory', async () => {
+  it('H20: writes one batch of chunks at a time, and has two in memory', async () => {
     const { sim, captured, take, seen, under } = bench();
     take(captured(5, 4 * MIB));
     await sim.runFor(10_000);
@@ -213,7 +213,7 @@ describe('chunking', () => {
     expect([seen.cut, under.released]).toEqual([[5], 1]);
   });
 
-  it('keeps its stored parts, however long it takes', async () => {
+  it('keeps its stored chunks, however long it takes', async () => {
     const { sim, captured, take, seen } = bench({ bytesPerSecond: 16 * 1024 });
     take(captured(5, 4 * MIB));
     await sim.runFor(600_000);
@@ -242,7 +242,7 @@ describe('chunking', () => {
     expect([seen.faults, seen.gaveUp]).toEqual([['STORAGE_FAILED'], []]);
   });
 
-  it('restarts if its parts were collected, as happens after a long suspension of the process', async () => {
+  it('restarts if its chunks were collected, as happens after a long suspension of the process', async () => {
     const { sim, store, captured, take, seen } = bench({ bytesPerSecond: MIB });
     take(captured(5, 4 * MIB));
     await sim.runFor(2_000);
@@ -289,7 +289,7 @@ describe('incremental checkpoints', () => {
 
   /** A state with one version number per span. It counts the items that are read. */
   function state() {
-    const parts = bench();
+    const world = bench();
     const versions = Array.from({ length: SPANS }, () => 0);
     const spans: SnapshotSpan[] = versions.map(() => ({ length: SPAN_ITEMS }));
     const corrupt = (span: number): void => {
@@ -309,14 +309,14 @@ describe('incremental checkpoints', () => {
           value: Buffer.from(String(versions[Math.floor((from + i) / SPAN_ITEMS)]).padEnd(100, '.')),
         }));
       };
-      const { checkpoint: empty, ...rest } = parts.captured(index, 0);
+      const { checkpoint: empty, ...rest } = world.captured(index, 0);
       const sections = new Map([['machine', { length: SPANS * SPAN_ITEMS, items, spans: () => spans }]]);
-      parts.take({ ...rest, checkpoint: { ...empty, header: { ...empty.header, time }, sections } });
+      world.take({ ...rest, checkpoint: { ...empty, header: { ...empty.header, time }, sections } });
       after();
-      await parts.sim.runFor(1_000);
+      await world.sim.runFor(1_000);
       return read / (SPANS * SPAN_ITEMS);
     };
-    return { ...parts, write, corrupt, checkpoint };
+    return { ...world, write, corrupt, checkpoint };
   }
 
   it('read only what has changed, and everything once in each period', async () => {
@@ -353,14 +353,14 @@ describe('incremental checkpoints', () => {
     expect([seen.cut, seen.notes]).toEqual([[1, 3], []]);
   });
 
-  it('reuse no parts of a checkpoint that was abandoned', async () => {
+  it('reuse no chunks of a checkpoint that was abandoned', async () => {
     const { cutting, checkpoint, store } = state();
     await checkpoint(1);
     cutting.drop(store.manifests()[0]?.anchor);
     expect(await checkpoint(2)).toBe(1);
   });
 
-  it('fall back to a full pass if the store has lost a reused part', async () => {
+  it('fall back to a full pass if the store has lost a reused chunk', async () => {
     const { store, checkpoint, seen } = state();
     await checkpoint(1);
     store.data.parts.clear();

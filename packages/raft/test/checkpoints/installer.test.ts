@@ -5,7 +5,7 @@ import {
   encodeMachineVersion,
   type Index,
   isNameOf,
-  nameOfPart,
+  nameOfChunk,
   SmaltiError,
   type Snapshot,
   type StoreCallback,
@@ -18,8 +18,8 @@ import { HandleCalls } from '../../src/calls/handle-calls.ts';
 import type { Request, RequestKind } from '../../src/calls/request.ts';
 import { Installer } from '../../src/checkpoints/installer.ts';
 import { Applying, keyNumber, Script } from '../group/support/applying.ts';
+import { FakeChunkStore } from '../group/support/fake-chunk-store.ts';
 import { ListMachine } from '../group/support/list-machine.ts';
-import { PartStore } from '../group/support/part-store.ts';
 
 const EPOCH = 3;
 
@@ -63,7 +63,7 @@ class World {
     machine: new UpgradedMachine(),
     window: true,
   });
-  readonly store = new PartStore(this.behind.node.ports.scheduler);
+  readonly store = new FakeChunkStore(this.behind.node.ports.scheduler);
   readonly driver = new Shell();
   readonly told: (SmaltiError | null)[] = [];
   readonly installed: number[] = [];
@@ -195,25 +195,25 @@ describe('an install', () => {
     expect(behind.faults).toEqual([]);
   });
 
-  it('H19: names a missing or damaged part, and keeps the old state', async () => {
+  it('H19: names a missing or damaged chunk, and keeps the old state', async () => {
     const world = await World.make();
     const { behind, store, sim, driver } = world;
-    const parts = [...store.parts];
-    for (const [part, bytes] of parts) {
-      store.parts.delete(part);
+    const chunks = [...store.chunks];
+    for (const [chunk, bytes] of chunks) {
+      store.chunks.delete(chunk);
       world.told.length = 0;
       expect(world.install()).toBeNull();
       await sim.runFor(1_000);
-      expect(world.told).toMatchObject([{ code: 'SYNC_REFUSED', details: { part } }]);
-      store.parts.set(part, bytes);
+      expect(world.told).toMatchObject([{ code: 'SYNC_REFUSED', details: { part: chunk } }]);
+      store.chunks.set(chunk, bytes);
     }
-    expect(parts.length).toBeGreaterThan(3);
-    const part = nameOfPart(new Uint8Array(1), simHasher);
-    store.refusal = new SmaltiError('STORAGE_RANGE', 'not whole', { details: { part } });
+    expect(chunks.length).toBeGreaterThan(3);
+    const chunk = nameOfChunk(new Uint8Array(1), simHasher);
+    store.refusal = new SmaltiError('STORAGE_RANGE', 'not whole', { details: { part: chunk } });
     world.told.length = 0;
     world.install();
     await sim.runFor(1_000);
-    expect(world.told).toMatchObject([{ code: 'SYNC_REFUSED', details: { part } }]);
+    expect(world.told).toMatchObject([{ code: 'SYNC_REFUSED', details: { part: chunk } }]);
     expect([driver.resets, store.list, store.leased]).toEqual([[], [], []]);
     expect(behind.machine.snapshotsAlive).toBe(0);
     await behind.run(sim);
@@ -223,7 +223,7 @@ describe('an install', () => {
   it.each([
     ['from the store', false],
     ['by a load that began during the fetch', true],
-  ])('keeps its lease and reports progress while its parts are read slowly %s', async (_, isEarly) => {
+  ])('keeps its lease and reports progress while its chunks are read slowly %s', async (_, isEarly) => {
     const world = await World.make();
     const { store, sim } = world;
     const { clock } = world.behind.node.ports;
@@ -324,22 +324,22 @@ describe('an expected checkpoint', () => {
   async function expected() {
     const world = await World.make();
     const { store, installer, sim } = world;
-    const parts = [...store.parts];
-    store.parts.clear();
+    const chunks = [...store.chunks];
+    store.chunks.clear();
     const coming = installer.expect(world.anchor);
-    const come = async (some: typeof parts): Promise<void> => {
+    const come = async (some: typeof chunks): Promise<void> => {
       const put = new Map(some);
       coming?.came(put);
       store.put(put, () => coming?.stored());
       await sim.runFor(10);
     };
-    return { world, parts, coming, come };
+    return { world, chunks, coming, come };
   }
 
-  it('is loaded from memory while its parts arrive, in any order', async () => {
-    const { world, parts, come } = await expected();
-    for (const [name, bytes] of parts) expect(isNameOf(name, bytes, simHasher)).toBe(true);
-    for (let i = 0; i < parts.length; i += 3) await come(parts.slice(i, i + 3));
+  it('is loaded from memory while its chunks arrive, in any order', async () => {
+    const { world, chunks, come } = await expected();
+    for (const [name, bytes] of chunks) expect(isNameOf(name, bytes, simHasher)).toBe(true);
+    for (let i = 0; i < chunks.length; i += 3) await come(chunks.slice(i, i + 3));
     world.store.get = () => expect.unreachable('it was read already');
     expect(world.install()).toBeNull();
     await world.durable();
@@ -349,10 +349,10 @@ describe('an expected checkpoint', () => {
     expect(world.behind.machine.snapshotsAlive).toBe(0);
   });
 
-  it('is read from the store if the arriving parts were not verified', async () => {
-    const { world, parts, come } = await expected();
-    const own = parts.map(([name, bytes]) => [name, bytes.slice()] as const);
-    await come(own as typeof parts);
+  it('is read from the store if the arriving chunks were not verified', async () => {
+    const { world, chunks, come } = await expected();
+    const own = chunks.map(([name, bytes]) => [name, bytes.slice()] as const);
+    await come(own as typeof chunks);
     for (const [, bytes] of own) bytes.fill(0);
     world.install();
     await world.durable();
@@ -360,12 +360,12 @@ describe('an expected checkpoint', () => {
     expect(world.behind.applier.at).toEqual(world.anchor.at);
   });
 
-  it('H19: is not installed if a part has not arrived', async () => {
-    const { parts: all } = await expected();
+  it('H19: is not installed if a chunk has not arrived', async () => {
+    const { chunks: all } = await expected();
     for (const place of all.keys()) {
-      const { world, parts, come } = await expected();
-      const [[missing] = []] = parts.splice(place, 1);
-      await come(parts);
+      const { world, chunks, come } = await expected();
+      const [[missing] = []] = chunks.splice(place, 1);
+      await come(chunks);
       world.install();
       await world.sim.runFor(1_000);
       expect(world.told).toMatchObject([{ code: 'SYNC_REFUSED', details: { part: missing } }]);
@@ -384,8 +384,8 @@ describe('an expected checkpoint', () => {
 
   it('is released with its session', async () => {
     for (const share of [0, 0.5, 1]) {
-      const { world, parts, coming, come } = await expected();
-      await come(parts.slice(0, Math.ceil(share * parts.length)));
+      const { world, chunks, coming, come } = await expected();
+      await come(chunks.slice(0, Math.ceil(share * chunks.length)));
       coming?.stop();
       await world.sim.runFor(1_000);
       expect(world.behind.machine.snapshotsAlive).toBe(0);

@@ -1,18 +1,18 @@
-import { cursor, type Manifest, type PartName } from '@smalti/core';
+import { type ChunkName, cursor, type Manifest } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
 import { expect, it } from 'vitest';
 import { KeptCheckpoints } from '../../src/checkpoints/kept-checkpoints.ts';
-import { PartStore } from '../group/support/part-store.ts';
+import { FakeChunkStore } from '../group/support/fake-chunk-store.ts';
 
-const [OWN, AGREED] = ['a', 'b'].map((digit) => digit.repeat(64)) as [PartName, PartName];
+const [OWN, AGREED] = ['a', 'b'].map((digit) => digit.repeat(64)) as [ChunkName, ChunkName];
 
-function manifest(index: number, root: PartName, agreed: boolean): Manifest {
+function manifest(index: number, root: ChunkName, agreed: boolean): Manifest {
   return { anchor: cursor(2, index), root, format: 1, bytes: 1, agreed };
 }
 
 it('a failed checkpoint is deleted, but not an agreed one that was installed at the same marker', async () => {
   const sim = new Simulation();
-  const store = new PartStore(sim.node('n').ports.scheduler);
+  const store = new FakeChunkStore(sim.node('n').ports.scheduler);
   const context = { note: () => {}, wake: () => {}, fail: () => {} };
   const kept = new KeptCheckpoints(
     store,

@@ -1,6 +1,6 @@
 import type { Index } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
-import { type MarkerView, markerIn, REQUEST_GAP_MS } from '../../src/checkpoints/marker-policy.ts';
+import { type MarkerView, msUntilMarker, REQUEST_GAP_MS } from '../../src/checkpoints/marker-policy.ts';
 
 const RULES = {
   everyBytes: 4096,
@@ -28,42 +28,42 @@ function view(changes: Partial<Record<keyof MarkerView, unknown>> = {}): MarkerV
 
 describe('a marker', () => {
   it('is due after the configured bytes, entries or milliseconds', () => {
-    expect(markerIn(RULES, view())).toBe(40_000);
-    expect(markerIn(RULES, view({ bytes: 4096 }))).toBe(0);
-    expect(markerIn(RULES, view({ bytes: 4095 }))).toBe(40_000);
-    expect(markerIn(RULES, view({ entries: 100 }))).toBe(0);
-    expect(markerIn(RULES, view({ entries: 99 }))).toBe(40_000);
-    expect(markerIn(RULES, view({ groupTime: 1_060_000 }))).toBe(0);
+    expect(msUntilMarker(RULES, view())).toBe(40_000);
+    expect(msUntilMarker(RULES, view({ bytes: 4096 }))).toBe(0);
+    expect(msUntilMarker(RULES, view({ bytes: 4095 }))).toBe(40_000);
+    expect(msUntilMarker(RULES, view({ entries: 100 }))).toBe(0);
+    expect(msUntilMarker(RULES, view({ entries: 99 }))).toBe(40_000);
+    expect(msUntilMarker(RULES, view({ groupTime: 1_060_000 }))).toBe(0);
   });
 
   it('is due only for the regular full pass while nothing has changed', () => {
     for (const due of [{ bytes: 9999 }, { entries: 9999 }, { groupTime: 9_999_999 }, { wanted: 12 }]) {
-      expect(markerIn(RULES, view(due))).toBe(0);
+      expect(msUntilMarker(RULES, view(due))).toBe(0);
       const idle = view({ ...due, newsAt: 9, wanted: 10 });
-      expect(markerIn(RULES, idle)).toBe(11_000_000 - idle.groupTime);
+      expect(msUntilMarker(RULES, idle)).toBe(11_000_000 - idle.groupTime);
     }
-    expect(markerIn(RULES, view({ newsAt: 9, groupTime: 11_000_000 }))).toBe(0);
+    expect(msUntilMarker(RULES, view({ newsAt: 9, groupTime: 11_000_000 }))).toBe(0);
   });
 
   it('waits for a log of half the state’s size, unless the threshold was set explicitly', () => {
     const rules = { ...RULES, scaled: { bytes: true, entries: true } };
-    expect(markerIn(rules, view({ bytes: 499_999, entries: 9999 }))).toBe(40_000);
-    expect(markerIn(rules, view({ bytes: 500_000 }))).toBe(0);
-    expect(markerIn(rules, view({ bytes: 4095, stateBytes: () => 0 }))).toBe(40_000);
-    expect(markerIn(rules, view({ bytes: 4095, stateBytes: () => 0, entries: 100 }))).toBe(0);
+    expect(msUntilMarker(rules, view({ bytes: 499_999, entries: 9999 }))).toBe(40_000);
+    expect(msUntilMarker(rules, view({ bytes: 500_000 }))).toBe(0);
+    expect(msUntilMarker(rules, view({ bytes: 4095, stateBytes: () => 0 }))).toBe(40_000);
+    expect(msUntilMarker(rules, view({ bytes: 4095, stateBytes: () => 0, entries: 100 }))).toBe(0);
   });
 
   it('is due without any change if a member requests one because the last one failed there', () => {
     const idle = { newsAt: 9, bytes: 9999, groupTime: 9_999_999 };
-    expect(markerIn(RULES, view({ ...idle, wanted: 11 }))).toBe(0);
-    expect(markerIn(RULES, view({ ...idle, wanted: 11, wroteAt: 4_900 }))).toBe(REQUEST_GAP_MS - 100);
+    expect(msUntilMarker(RULES, view({ ...idle, wanted: 11 }))).toBe(0);
+    expect(msUntilMarker(RULES, view({ ...idle, wanted: 11, wroteAt: 4_900 }))).toBe(REQUEST_GAP_MS - 100);
   });
 
   it('H26: is shared by concurrent requests, and keeps a minimum gap to the previous one', () => {
-    expect(markerIn(RULES, view({ wanted: 11 }))).toBe(0);
+    expect(msUntilMarker(RULES, view({ wanted: 11 }))).toBe(0);
     // A checkpoint marker entry written after the request satisfies the request.
-    expect(markerIn(RULES, view({ wanted: 10 }))).toBe(40_000);
-    expect(markerIn(RULES, view({ wanted: 11, wroteAt: 4_900 }))).toBe(REQUEST_GAP_MS - 100);
-    expect(markerIn(RULES, view({ wanted: 11, wroteAt: 1_000 }))).toBe(0);
+    expect(msUntilMarker(RULES, view({ wanted: 10 }))).toBe(40_000);
+    expect(msUntilMarker(RULES, view({ wanted: 11, wroteAt: 4_900 }))).toBe(REQUEST_GAP_MS - 100);
+    expect(msUntilMarker(RULES, view({ wanted: 11, wroteAt: 1_000 }))).toBe(0);
   });
 });

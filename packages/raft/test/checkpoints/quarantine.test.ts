@@ -2,7 +2,7 @@ import { type Cursor, cursor, type SmaltiError } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import { Quarantine } from '../../src/checkpoints/quarantine.ts';
 import { BLANK } from '../../src/group/context.ts';
-import { part } from '../catch-up/support/snapshots.ts';
+import { chunkName } from '../catch-up/support/snapshots.ts';
 
 function setup(span: number, refusals: (string | null)[] = []) {
   const notes: string[] = [];
@@ -25,7 +25,7 @@ function setup(span: number, refusals: (string | null)[] = []) {
       if (why !== null) entered.push(why.at);
     },
   });
-  const diverge = (at: Cursor): void => quarantine.diverged({ at, root: part(1) }, part(2));
+  const diverge = (at: Cursor): void => quarantine.diverged({ at, root: chunkName(1) }, chunkName(2));
   return { quarantine, notes, stops, entered, diverge };
 }
 
@@ -66,7 +66,7 @@ describe('the period in which a node may not diverge twice', () => {
 
 it('each reason for a refused repair is logged once', () => {
   const { quarantine, notes, diverge } = setup(3, ['no room', 'no room', null, 'no peer']);
-  const agreed = { at: cursor(1, 30), root: part(1) };
+  const agreed = { at: cursor(1, 30), root: chunkName(1) };
   diverge(agreed.at);
   for (let now = 0, looks = 0; looks < 5; looks++) now += quarantine.poll(now, agreed);
   expect(notes).toEqual(['no room', 'no peer'].map((why) => `the state is not repaired yet: ${why}`));

@@ -1,4 +1,5 @@
 import {
+  type ChunkName,
   type ClusterId,
   decodeRoot,
   type Entry,
@@ -11,7 +12,6 @@ import {
   type Index,
   LogState,
   type MemberKey,
-  type PartName,
   type PeerId,
   type SessionTable,
   SmaltiError,
@@ -24,8 +24,8 @@ import { describe, expect, it } from 'vitest';
 import type { Loaded } from '../../src/checkpoints/load.ts';
 import { type Restored, restore } from '../../src/checkpoints/restore.ts';
 import { Applying, Script } from '../group/support/applying.ts';
+import { FakeChunkStore, memoryLog } from '../group/support/fake-chunk-store.ts';
 import { ListMachine } from '../group/support/list-machine.ts';
-import { memoryLog, PartStore } from '../group/support/part-store.ts';
 import { loadCheckpoint } from './support/load-checkpoint.ts';
 
 const VOTED: HardState = { term: 7 as Term, vote: 'n1@x' as MemberKey, commit: 1 as Index, doubt: false };
@@ -35,7 +35,7 @@ class World {
   readonly sim = new Simulation();
   readonly script: Script;
   readonly ports = this.sim.node('n').ports;
-  readonly store = new PartStore(this.ports.scheduler);
+  readonly store = new FakeChunkStore(this.ports.scheduler);
   readonly machine = new ListMachine();
   readonly notes: string[] = [];
   /** The genesis entries in the node record. */
@@ -72,20 +72,20 @@ class World {
   restore(): Restored {
     const { store, log, machine, notes, ports } = this;
     const note = (text: string) => notes.push(text);
-    const parts = { ...ports, self: 'n1' as PeerId, store, log, machine, genesisFrames: this.births, note };
-    return this.sim.call<Restored>((done) => restore(parts, done));
+    const deps = { ...ports, self: 'n1' as PeerId, store, log, machine, genesisFrames: this.births, note };
+    return this.sim.call<Restored>((done) => restore(deps, done));
   }
 
   load(at: number): Loaded | null {
     const { store, machine, ports } = this;
-    const { anchor, root } = store.list[at] as PartStore['list'][number];
+    const { anchor, root } = store.list[at] as FakeChunkStore['list'][number];
     return this.sim.call((done) => loadCheckpoint({ ...ports, store, machine }, { at: anchor, root }, done));
   }
 
   /** Damages a chunk that only the newest checkpoint has. */
-  damage(at = 1): PartName {
-    const { root } = this.store.list[at] as PartStore['list'][number];
-    this.store.parts.delete(root);
+  damage(at = 1): ChunkName {
+    const { root } = this.store.list[at] as FakeChunkStore['list'][number];
+    this.store.chunks.delete(root);
     return root;
   }
 }
@@ -117,24 +117,24 @@ describe('a loaded checkpoint', () => {
     }
   });
 
-  it('H19: names whichever part is damaged, and releases everything', async () => {
+  it('H19: names whichever chunk is damaged, and releases everything', async () => {
     const world = await World.make();
-    const { root, anchor } = world.store.list[1] as PartStore['list'][number];
+    const { root, anchor } = world.store.list[1] as FakeChunkStore['list'][number];
     const { store, machine, ports } = world;
     const load = (): Loaded | null =>
       world.sim.call((done) => loadCheckpoint({ ...ports, store, machine }, { at: anchor, root }, done));
     let found = 0;
-    for (const [name, bytes] of [...store.parts]) {
+    for (const [name, bytes] of [...store.chunks]) {
       for (const instead of [null, Uint8Array.from(bytes, (byte, i) => (i === 5 ? byte ^ 1 : byte))]) {
-        if (instead === null) store.parts.delete(name);
-        else store.parts.set(name, instead);
+        if (instead === null) store.chunks.delete(name);
+        else store.chunks.set(name, instead);
         let error: SmaltiError | null = null;
         try {
           load()?.machine.release();
         } catch (thrown) {
           error = thrown as SmaltiError;
         }
-        store.parts.set(name, bytes);
+        store.chunks.set(name, bytes);
         expect(machine.snapshotsAlive).toBe(0);
         if (error === null) continue;
         expect(error).toMatchObject({ code: 'STORAGE_CORRUPT', details: { part: name } });
@@ -158,7 +158,7 @@ describe('a loaded checkpoint', () => {
       },
     });
     const { store, ports } = world;
-    const { root, anchor } = store.list[1] as PartStore['list'][number];
+    const { root, anchor } = store.list[1] as FakeChunkStore['list'][number];
     for (const [machine, code] of [
       [other, 'STORAGE_FOREIGN'],
       [older, 'STORAGE_VERSION'],
@@ -188,7 +188,7 @@ describe('a loaded checkpoint', () => {
         return --stepsLeft === 0;
       },
     });
-    const { root, anchor } = store.list[1] as PartStore['list'][number];
+    const { root, anchor } = store.list[1] as FakeChunkStore['list'][number];
     const deps = { ...ports, store, machine, clock: { now: () => now } };
     loadCheckpoint(deps, { at: anchor, root }, () => {});
     while (stepsLeft > 0 && sim.step()) turnBegan = now;
@@ -199,7 +199,7 @@ describe('a loaded checkpoint', () => {
   it('can be cancelled, and then releases everything', async () => {
     const world = await World.make();
     const { store, machine, ports, sim } = world;
-    const { root, anchor } = store.list[1] as PartStore['list'][number];
+    const { root, anchor } = store.list[1] as FakeChunkStore['list'][number];
     let after = 0;
     for (let finished = false; !finished; after++) {
       let reported: Loaded | null = null;
@@ -316,13 +316,13 @@ describe('a restart', () => {
   it('with a compacted log and no state knows its group and which checkpoint to install', async () => {
     const world = await World.make();
     world.sim.call<void>((done) => world.log.prunePrefix(400 as Index, done));
-    const part = world.damage(1);
+    const chunk = world.damage(1);
     const restored = world.restore();
     expect(restored).toMatchObject({
       type: 'needs-state',
       genesisEntry: { genesis: world.script.born.genesis },
-      anchor: { at: { index: 603 }, root: part },
-      why: { code: 'STORAGE_CORRUPT', details: { part } },
+      anchor: { at: { index: 603 }, root: chunk },
+      why: { code: 'STORAGE_CORRUPT', details: { part: chunk } },
     });
     expect(world.store.list).toHaveLength(2);
   });
@@ -351,26 +351,26 @@ describe('a restart', () => {
     expect(world.restore()).toMatchObject({ type: 'needs-state', genesisEntry: { genesis: {} } });
   });
 
-  it('rebuilds the shared genesis part from the log', async () => {
+  it('rebuilds the shared genesis chunk from the log', async () => {
     const world = await World.make();
     const [newest] = world.store.list.slice(-1);
-    const root = decodeRoot(world.store.parts.get(newest?.root as PartName) as Uint8Array);
-    const birth = root.sections.find(({ name }) => name === StateSection.birth)?.top as PartName;
+    const root = decodeRoot(world.store.chunks.get(newest?.root as ChunkName) as Uint8Array);
+    const birth = root.sections.find(({ name }) => name === StateSection.birth)?.top as ChunkName;
     world.sim.call<void>((done) => world.log.prunePrefix(400 as Index, done));
-    const bytes = world.store.parts.get(birth);
-    world.store.parts.delete(birth);
+    const bytes = world.store.chunks.get(birth);
+    world.store.chunks.delete(birth);
     expect(world.restore()).toMatchObject({ type: 'checkpoint', loaded: { anchor: { root: newest?.root } } });
-    expect(world.store.parts.get(birth)).toEqual(bytes);
+    expect(world.store.chunks.get(birth)).toEqual(bytes);
     expect(world.notes).toEqual([expect.stringContaining('restoring the missing chunks')]);
   });
 
-  it('continues without that part if the disk is full, but not if the store has failed', async () => {
+  it('continues without that chunk if the disk is full, but not if the store has failed', async () => {
     for (const code of ['STORAGE_FULL', 'STORAGE_FAILED'] as const) {
       const world = await World.make();
       const { store } = world;
       const [newest] = store.list.slice(-1);
-      const root = decodeRoot(store.parts.get(newest?.root as PartName) as Uint8Array);
-      store.parts.delete(root.sections.find(({ name }) => name === StateSection.birth)?.top as PartName);
+      const root = decodeRoot(store.chunks.get(newest?.root as ChunkName) as Uint8Array);
+      store.chunks.delete(root.sections.find(({ name }) => name === StateSection.birth)?.top as ChunkName);
       store.put = (_, done) => world.ports.scheduler.nextTurn(() => done(new SmaltiError(code, 'no')));
       if (code === 'STORAGE_FULL') expect(world.restore()).toEqual({ type: 'log' });
       else expect(() => world.restore()).toThrow(expect.objectContaining({ code }));
@@ -378,7 +378,7 @@ describe('a restart', () => {
     }
   });
 
-  it('cannot rebuild that part without another copy of entry 1', async () => {
+  it('cannot rebuild that chunk without another copy of entry 1', async () => {
     const world = await World.make();
     const { script, sim, store } = world;
     const { configuration } = script.born.genesis;
@@ -388,10 +388,10 @@ describe('a restart', () => {
     store.keep(state.captured);
     world.write(script.entries);
     sim.call<void>((done) => world.log.prunePrefix(changed.index, done));
-    const part = world.damage(2);
-    expect(world.restore()).toMatchObject({ type: 'needs-state', anchor: { root: part } });
+    const chunk = world.damage(2);
+    expect(world.restore()).toMatchObject({ type: 'needs-state', anchor: { root: chunk } });
     world.births = [script.born.entry.frame];
-    expect(world.restore()).toMatchObject({ type: 'needs-state', anchor: { root: part } });
+    expect(world.restore()).toMatchObject({ type: 'needs-state', anchor: { root: chunk } });
   });
 
   it('with a compacted log and no checkpoint explains what to do', async () => {
@@ -424,9 +424,9 @@ describe('a restart', () => {
     world.births = entries.slice(0, 1).map(({ frame }) => frame);
     world.sim.call<void>((done) => world.log.prunePrefix(2 as Index, done));
     for (const manifest of world.store.list) {
-      const root = decodeRoot(world.store.parts.get(manifest.root) as Uint8Array);
+      const root = decodeRoot(world.store.chunks.get(manifest.root) as Uint8Array);
       const state = root.sections.find(({ name }) => name === StateSection.machine)?.top;
-      world.store.parts.delete(state as PartName);
+      world.store.chunks.delete(state as ChunkName);
     }
     expect(() => world.restore()).toThrow(expect.objectContaining({ code: 'STORAGE_FOREIGN' }));
   });

@@ -1,13 +1,13 @@
-import { type Anchor, type Manifest, type PartName, SmaltiError } from '@smalti/core';
+import { type Anchor, type ChunkName, type Manifest, SmaltiError } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import type { DivergedStateSaver } from '../../src/api/checkpoints.ts';
 import { CheckpointerWorld } from './support/checkpointer-world.ts';
 
 class Saver implements DivergedStateSaver {
-  interrupted: PartName[] = [];
+  interrupted: ChunkName[] = [];
   readonly alarm = null;
   mode: 'works' | 'fails' | 'hangs' = 'works';
-  readonly saved: PartName[] = [];
+  readonly saved: ChunkName[] = [];
 
   async save({ root }: Manifest): Promise<void> {
     if (this.mode === 'hangs') await new Promise(() => {});
@@ -33,7 +33,7 @@ async function setUp(mode: Saver['mode'], odd = 'own', seesOutcome = true) {
   if (!seesOutcome) node.advance(world.markers()[0]);
   await world.sim.runFor(1_000);
   const newestAgreed = (): Anchor => world.at(0).announced.at(-1) as Anchor;
-  const roots = (): PartName[] => node.store.manifests().map(({ root }) => root);
+  const roots = (): ChunkName[] => node.store.manifests().map(({ root }) => root);
   const restart = (nextOdd: string): void => {
     node.checkpointer.close(new SmaltiError('GROUP_CLOSED', 'the process has ended'));
     node.odd = nextOdd;
@@ -41,7 +41,7 @@ async function setUp(mode: Saver['mode'], odd = 'own', seesOutcome = true) {
     saver.mode = 'works';
     node.begin(options);
   };
-  return { world, node, saver, write, newestAgreed, roots, restart, own: roots()[0] as PartName };
+  return { world, node, saver, write, newestAgreed, roots, restart, own: roots()[0] as ChunkName };
 }
 
 describe('a diverged state', () => {

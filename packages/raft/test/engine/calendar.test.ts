@@ -2,7 +2,7 @@ import type { Term } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import type { Effect } from '../../src/engine/io.ts';
 import type { Message } from '../../src/engine/messages.ts';
-import { leadChangeIn, leadIn, leadPayload } from '../../src/engine/time/calendar.ts';
+import { decodeCalendarLeadChange, leadIn, leadPayload } from '../../src/engine/time/calendar.ts';
 import { jumpIn } from '../../src/engine/time/time-jumps.ts';
 import { Bench, type BenchOptions, to } from './support/bench.ts';
 import { key } from './support/members.ts';
@@ -137,6 +137,9 @@ it('a tick has the new and the previous lead after its jump, in eight bytes each
   const sample = Uint8Array.from(Buffer.from('000000000000000000dd6d000000000080ee360000000000', 'hex'));
   const change = { leadMs: 2 * HOUR_MS, previousMs: HOUR_MS };
   expect(leadPayload(change)).toEqual(sample);
-  expect([leadChangeIn(sample), leadChangeIn(sample.subarray(0, 8))]).toEqual([change, null]);
+  expect([decodeCalendarLeadChange(sample), decodeCalendarLeadChange(sample.subarray(0, 8))]).toEqual([
+    change,
+    null,
+  ]);
   expect([jumpIn(sample), leadIn(sample), leadIn(sample.subarray(0, 8))]).toEqual([0, 2 * HOUR_MS, null]);
 });

@@ -17,7 +17,7 @@ import { Simulation, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { listenMsOf } from '../../src/api/defaults.ts';
 import { Bootstrap, type GenesisEntry } from '../../src/founding/bootstrap.ts';
-import type { Met } from '../../src/founding/founding.ts';
+import type { ConnectedPeer } from '../../src/founding/founding.ts';
 import { StoredClusters } from '../../src/founding/stored-clusters.ts';
 
 const GROUP = toGroupId('ab'.repeat(32));
@@ -53,7 +53,10 @@ function blank(id: string, address = '', transport: Pick<Transport, 'isPlace'> =
       met: () =>
         peers.map(
           (peer) =>
-            ({ peer: { id: peer, incarnation: '1'.repeat(32), cluster: null }, founders: null }) as Met,
+            ({
+              peer: { id: peer, incarnation: '1'.repeat(32), cluster: null },
+              founders: null,
+            }) as ConnectedPeer,
         ),
       over: () => faults.length > 0,
       onBootstrapped: (one) => born.push(one),

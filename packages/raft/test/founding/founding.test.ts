@@ -1,6 +1,6 @@
 import { type ClusterId, toIncarnation, toPeerId } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
-import { type Founder, foundingOf, type Met } from '../../src/founding/founding.ts';
+import { type ConnectedPeer, type Founder, foundingOf } from '../../src/founding/founding.ts';
 
 const incarnationOf = (id: string) => toIncarnation(id.replace(/\D/g, '').padStart(32, '0'));
 
@@ -11,11 +11,15 @@ function founder(id: string, peers: string, changes: Partial<Founder> = {}): Fou
 }
 
 /** @param founders null for a peer of an older release, which does not report its initial members. */
-function met(id: string, founders: string | null, changes: Partial<Met['peer']> = {}): Met {
+function met(
+  id: string,
+  founders: string | null,
+  changes: Partial<ConnectedPeer['peer']> = {},
+): ConnectedPeer {
   const peer = {
     id: toPeerId(id),
     incarnation: incarnationOf(id),
-    boot: '0'.repeat(16) as Met['peer']['boot'],
+    boot: '0'.repeat(16) as ConnectedPeer['peer']['boot'],
     cluster: null,
     bootstrapping: false,
     address: '',

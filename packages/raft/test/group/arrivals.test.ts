@@ -8,7 +8,7 @@ import { Greetings } from '../../src/group/greetings.ts';
 it('replies to a disconnected follower are dropped, since it may never return', () => {
   const nothing = (): void => {};
   const [bonds, forgotten]: [Bonds, string[]] = [new Bonds(), []];
-  const parts = {
+  const deps = {
     bonds,
     nodeState: { followed: null },
     platform: { logger: { info: nothing } },
@@ -25,7 +25,7 @@ it('replies to a disconnected follower are dropped, since it may never return', 
     replica: null,
     wake: nothing,
   };
-  const arrivals = new Arrivals(parts as Partial<Record<keyof GroupComponents, unknown>> as GroupComponents);
+  const arrivals = new Arrivals(deps as Partial<Record<keyof GroupComponents, unknown>> as GroupComponents);
   const bondOf = (boot: string): Bond =>
     ({ peer: { id: 'n2', incarnation: 'ab'.repeat(16), boot, address: '' } }) as Partial<Bond> as Bond;
   const [old, bond] = [bondOf('1'), bondOf('2')];
@@ -41,7 +41,7 @@ it('replies to a disconnected follower are dropped, since it may never return', 
 it('questions and their answers reach only the intended member', () => {
   const heard: unknown[] = [];
   const bond = {} as Bond;
-  const parts = {
+  const deps = {
     health: { over: false },
     wire: {
       open: (_: Bond, bytes: Uint8Array) => ({ type: bytes.length === 1 ? 'question' : 'question-reply' }),
@@ -50,20 +50,20 @@ it('questions and their answers reach only the intended member', () => {
     questions: { receive: (_: Bond, body: unknown) => heard.push(body) },
     replica: null,
   };
-  const arrivals = new Arrivals(parts as Partial<Record<keyof GroupComponents, unknown>> as GroupComponents);
+  const arrivals = new Arrivals(deps as Partial<Record<keyof GroupComponents, unknown>> as GroupComponents);
   for (const length of [1, 2]) arrivals.message(bond, 'control', new Uint8Array(length));
   expect(heard).toEqual([{ type: 'question' }, { type: 'question-reply' }]);
 });
 
 it('a refusal is emitted, and kept for the status', () => {
   const [bonds, reported]: [Bonds, unknown[]] = [new Bonds(), []];
-  const parts = {
+  const deps = {
     bonds,
     platform: { clock: { wallNow: () => 7 } },
     ownCluster: { refused: () => {} },
     events: { emit: (event: unknown) => reported.push(event) },
   };
-  const arrivals = new Arrivals(parts as Partial<Record<keyof GroupComponents, unknown>> as GroupComponents);
+  const arrivals = new Arrivals(deps as Partial<Record<keyof GroupComponents, unknown>> as GroupComponents);
   const refusal = { code: 'BAD_PROOF', detail: 'another key', address: 'b:1', claimed: null } as Refusal;
   arrivals.refused(refusal);
   expect(reported).toEqual([{ type: 'refused', refusal }]);
@@ -73,7 +73,7 @@ it('a refusal is emitted, and kept for the status', () => {
 it('calls that wait for a leader are retried as soon as a peer connects', () => {
   const nothing = (): void => {};
   let released = 0;
-  const parts = {
+  const deps = {
     bonds: new Bonds(),
     nodeState: { followed: null },
     greetings: { greet: () => false, isEphemeral: () => false },
@@ -92,7 +92,7 @@ it('calls that wait for a leader are retried as soon as a peer connects', () => 
       released += 1;
     },
   };
-  const arrivals = new Arrivals(parts as Partial<Record<keyof GroupComponents, unknown>> as GroupComponents);
+  const arrivals = new Arrivals(deps as Partial<Record<keyof GroupComponents, unknown>> as GroupComponents);
   const peer = { id: 'n2', incarnation: 'ab'.repeat(16), boot: '1', address: '' };
   arrivals.bonded({ peer } as Partial<Bond> as Bond);
   expect(released).toBe(1);
@@ -109,7 +109,7 @@ it('late messages on a replaced bond are ignored, as is a second hello', () => {
     'example.com/machine/1',
   );
   const bodies = [{ type: 'greeting' }, { type: 'forward' }];
-  const parts = {
+  const deps = {
     health: { over: false },
     bonds,
     greetings,
@@ -119,7 +119,7 @@ it('late messages on a replaced bond are ignored, as is a second hello', () => {
     replica: { driver: { step: hear('objection') } },
     wake: () => {},
   };
-  const arrivals = new Arrivals(parts as Partial<Record<keyof GroupComponents, unknown>> as GroupComponents);
+  const arrivals = new Arrivals(deps as Partial<Record<keyof GroupComponents, unknown>> as GroupComponents);
   const [old, bond] = ['1', '2'].map((boot) => {
     const peer = { id: 'n2', incarnation: 'ab'.repeat(16), boot, address: '' };
     return { peer, protocol: 2 } as Partial<Bond> as Bond;

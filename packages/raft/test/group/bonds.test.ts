@@ -3,7 +3,7 @@ import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { offline, offlineReasonOf } from '../../src/api/errors.ts';
 import { Bonds } from '../../src/group/bonds.ts';
-import { absenceIn } from '../../src/members/absence.ts';
+import { describeMissingVoters } from '../../src/members/absence.ts';
 import { GroupEvents } from '../../src/status/events.ts';
 import { GroupWhen } from '../../src/status/when.ts';
 
@@ -75,7 +75,7 @@ describe('the reason why a node has no leader', () => {
       ({ id, incarnation: id.repeat(32), address: `${id}:1`, preference: 'normal' }) as unknown as Member;
     const [a, b, c, d] = ['a', 'b', 'c', 'd'].map(member) as [Member, Member, Member, Member];
     const absence = (voters: Member[], outgoing: Member[], there: Member[]) =>
-      absenceIn({ voters, outgoing, learners: [] }, (key) => there.map(keyOf).includes(key));
+      describeMissingVoters({ voters, outgoing, learners: [] }, (key) => there.map(keyOf).includes(key));
     const text = '1 of 2 voting members is not a majority, and this node cannot reach b at b:1';
     expect(absence([a, b], [], [a])).toBe(text);
     expect(absence([a, b, c], [], [a, b])).toBeNull();

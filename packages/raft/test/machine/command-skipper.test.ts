@@ -8,7 +8,7 @@ import {
   nameOfEntry,
   type SmaltiError,
   type Term,
-  toPartName,
+  toChunkName,
 } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
@@ -193,7 +193,7 @@ describe('a request that the leader skip a command', () => {
         const payload = encodeOutcome({
           verdict: 'agreed',
           marker: 2 as Index,
-          root: toPartName('ab'.repeat(32)),
+          root: toChunkName('ab'.repeat(32)),
         });
         world.skipsInLog.written([world.script.add(EntryKind.outcome, payload)]);
       },

@@ -10,7 +10,7 @@ import {
   ORIGIN,
   SmaltiError,
   type Term,
-  toPartName,
+  toChunkName,
   toPeerId,
 } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
@@ -154,7 +154,7 @@ describe('a skip in the log', () => {
 
   it('shows which checkpoints are agreed', () => {
     const world = new World();
-    const root = toPartName('ab'.repeat(32));
+    const root = toChunkName('ab'.repeat(32));
     const outcome = world.script.add(
       EntryKind.outcome,
       encodeOutcome({ verdict: 'agreed', marker: 5 as Index, root }),
@@ -173,7 +173,7 @@ describe('a skip in the log', () => {
 describe('the agreed checkpoint in the log', () => {
   it('is the newest committed one whose marker directly precedes its outcome', () => {
     const world = new World();
-    const root = toPartName('ab'.repeat(32));
+    const root = toChunkName('ab'.repeat(32));
     const mark = (): Entry => {
       const marker = world.script.mark();
       world.skipsInLog.written([marker]);

@@ -19,8 +19,8 @@ import {
   type DirectoryMark,
   decodeMarks,
   encodeMarks,
+  isRolledBack,
   type MarkRecord,
-  wentBack,
   withGenesisFrame,
 } from '../../src/marks/mark-record.ts';
 
@@ -322,9 +322,9 @@ it('a record shows which groups have not recovered from a rollback', () => {
   const [one, other] = GROUPS as [GroupId, GroupId];
   const record = (sure: MarkRecord['sure']) =>
     encodeMarks({ own: [], known: new Map(), sure, genesisFrames: [] });
-  expect(wentBack(new Uint8Array(0), one)).toBe(false);
-  expect(wentBack(record(null), one)).toBe(false);
-  expect([one, other].map((group) => wentBack(record([one]), group))).toEqual([false, true]);
+  expect(isRolledBack(new Uint8Array(0), one)).toBe(false);
+  expect(isRolledBack(record(null), one)).toBe(false);
+  expect([one, other].map((group) => isRolledBack(record([one]), group))).toEqual([false, true]);
 });
 
 it('a record keeps the newest genesis entries that fit', () => {

@@ -35,8 +35,8 @@ class World {
     const options = { timing: TIMING, platform, transport, policy: null, preference: 'normal', joins: false };
     const bonds = new Bonds();
     const presences = new Presences(context as never, bonds, 10);
-    const parts = { bonds, presences, memory: {}, refusal: () => null, removed: () => {} };
-    this.membership = new Membership(options as never, context as never, parts as never);
+    const deps = { bonds, presences, memory: {}, refusal: () => null, removed: () => {} };
+    this.membership = new Membership(options as never, context as never, deps as never);
   }
 }
 

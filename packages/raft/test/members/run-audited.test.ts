@@ -1,7 +1,7 @@
 import { type Index, SmaltiError } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
 import { expect, it } from 'vitest';
-import type { Order } from '../../src/api/orders.ts';
+import type { AdminOperation } from '../../src/api/admin-operations.ts';
 import type { EngineView } from '../../src/engine/view.ts';
 import { BLANK } from '../../src/group/context.ts';
 import { ChangePlanner } from '../../src/members/change-planner.ts';
@@ -13,7 +13,7 @@ import { configuration, key, member } from '../engine/support/members.ts';
 const n4 = { id: 'n4', incarnation: 'd4'.repeat(16), address: '10.0.0.4:9001' };
 
 it('membership changes and transfers are audited with their requester, whatever the result', async () => {
-  const reported: Order[] = [];
+  const reported: AdminOperation[] = [];
   const failures: (SmaltiError | null)[] = [null, new SmaltiError('TIMEOUT', 'late'), null];
   const requests = {
     ask: async () => {
@@ -43,7 +43,7 @@ it('membership changes and transfers are audited with their requester, whatever 
 });
 
 it('the leader audits a node’s own request once, but not an operation from another node', () => {
-  const reported: Order[] = [];
+  const reported: AdminOperation[] = [];
   const view = { configuration: configuration(['a']), configurationIndex: 7 as Index, changing: true };
   const consensus = {
     ...BLANK,
@@ -75,7 +75,7 @@ it('the leader audits a node’s own request once, but not an operation from ano
   const options = {
     voters: null,
     policy: null,
-    ordered: (order: Order) => reported.push(order),
+    ordered: (order: AdminOperation) => reported.push(order),
   };
   const planner = new ChangePlanner(options, { ...context, note: () => {} }, {} as never, {} as never, 100);
   const requests = new MemberRequests(context, 100, places, planner, {} as never, {});

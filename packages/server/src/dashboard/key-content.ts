@@ -1,5 +1,5 @@
 import {
-  entryIn,
+  decodeStreamEntry,
   type KvMachine,
   type KvPage,
   type KvQuery,
@@ -77,7 +77,7 @@ function streamEntries(machine: KvMachine, key: string, before: string | null): 
     count: ENTRIES_PER_PAGE + 1,
   });
   const entries = tokens.slice(0, ENTRIES_PER_PAGE).map((token) => {
-    const { id, fields } = entryIn(token ?? '');
+    const { id, fields } = decodeStreamEntry(token ?? '');
     return entry(id, fields.map((each, at) => (at === 0 ? '' : at % 2 === 1 ? '=' : ' ') + each).join(''));
   });
   return { entries, next: tokens.length > ENTRIES_PER_PAGE ? (entries.at(-1)?.name ?? null) : null };

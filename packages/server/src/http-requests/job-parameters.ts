@@ -1,4 +1,4 @@
-import { idOf } from '@smalti/keyspace/wire';
+import { parseJobId } from '@smalti/keyspace/wire';
 import { checks, percentEncoded, storedText } from '@smalti/node/internal';
 import type { Context } from 'hono';
 import { badRequest } from './http-error.ts';
@@ -28,7 +28,7 @@ export function idsOf(context: Context<HttpEnv>, max = MAX_JOB_IDS): string[] | 
   if (given === undefined) return null;
   if (given.length > max) throw badRequest(`id lists ${given.length} jobs, but the limit is ${max}`);
   return given.map((shown) => {
-    const id = idOf(shown);
+    const id = parseJobId(shown);
     if (id !== null) return id;
     throw badRequest(
       `invalid job id ${JSON.stringify(shown.slice(0, 40))}: expected one such as 1798140000000000-0`,

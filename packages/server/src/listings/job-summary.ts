@@ -1,4 +1,4 @@
-import { createdAt, type JobView, shownId } from '@smalti/keyspace/wire';
+import { createdAt, formatJobId, type JobView } from '@smalti/keyspace/wire';
 import { storedText } from '@smalti/node/internal';
 import type { Excerpt, JobSummary } from '@smalti/node/view';
 
@@ -20,7 +20,7 @@ export function jobSummary(
   const { id, state, attempt, lostLeases, priority, key, progress, result, reason, error } = view;
   const at = view.at === undefined ? null : view.at - leadMs;
   return {
-    id: shownId(id),
+    id: formatJobId(id),
     state,
     attempts: attempt,
     lostLeases,

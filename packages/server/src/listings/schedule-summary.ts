@@ -1,4 +1,4 @@
-import { type RunView, type ScheduleRecord, shownId } from '@smalti/keyspace/wire';
+import { formatJobId, type RunView, type ScheduleRecord } from '@smalti/keyspace/wire';
 import { storedText } from '@smalti/node/internal';
 import type { RunSummary, ScheduleFacts } from '@smalti/node/view';
 import { objectIn, stringOr } from './job-summary.ts';
@@ -40,7 +40,7 @@ function runSummary(
     outcome,
     scheduledAt: first,
     endedAt: time - leadMs,
-    jobId: jobId === '' ? null : shownId(jobId),
+    jobId: jobId === '' ? null : formatJobId(jobId),
     reason: reason === '' ? null : storedText(reason),
     count,
     isAtLeast: isCapped,

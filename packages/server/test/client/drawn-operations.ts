@@ -1,5 +1,5 @@
 import {
-  isQueryNumber,
+  isQueryOpcode,
   type KvCommand,
   KvMachine,
   type KvQuery,
@@ -17,7 +17,7 @@ export const NAMES = ['k0', 'k1', 'k2', 'k3', 'k4', 'k5', 'k6', 'k7'];
 export const TYPES = ['string', 'hash', 'list', 'set', 'zset', 'stream'] as const;
 
 export const isQuery = ({ op }: Operation): boolean =>
-  operations.some((row) => row.op === op && isQueryNumber(row.number));
+  operations.some((row) => row.op === op && isQueryOpcode(row.number));
 
 /** The id of a stream entry has 128 bits, and the client protocol carries only 64. */
 function narrowed(value: unknown): unknown {
@@ -46,7 +46,7 @@ export function drawOperations(row: Row, count: number, names = NAMES): Operatio
     rest: name,
   } as unknown as Parameters<Row['fields'][string]['read']>[0];
   const fields = () => Object.entries(row.fields).map(([key, field]) => [key, narrowed(field.read(reader))]);
-  const codec = isQueryNumber(row.number) ? kvQueries : kvCommands;
+  const codec = isQueryOpcode(row.number) ? kvQueries : kvCommands;
   const found: Operation[] = [];
   for (let attempt = 0; found.length < count; attempt++) {
     if (attempt > 200 * count) throw new Error(`cannot draw the fields of ${row.op}`);

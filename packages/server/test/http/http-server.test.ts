@@ -1,5 +1,5 @@
 import { request as httpRequest } from 'node:http';
-import { cursor, SmaltiError, silentLogger, toIndex, toPartName, toPeerId } from '@smalti/core';
+import { cursor, SmaltiError, silentLogger, toChunkName, toIndex, toPeerId } from '@smalti/core';
 import { type GroupEvent, Overloaded } from '@smalti/raft';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { HttpServer } from '../../src/http/http-server.ts';
@@ -469,7 +469,7 @@ describe('/status', () => {
   });
 
   it('shows the checkpoints of the node', async () => {
-    const root = toPartName('5a'.repeat(32));
+    const root = toChunkName('5a'.repeat(32));
     group.kept = {
       kept: [{ anchor: cursor(3, 900), root, format: 1, bytes: 70_000, agreed: true }],
       open: { marker: cursor(3, 1_900), own: null },

@@ -1,4 +1,4 @@
-import { isQueryNumber, type KvCommand, type KvStep, needsMemory, operations } from '@smalti/keyspace';
+import { isQueryOpcode, type KvCommand, type KvStep, needsMemory, operations } from '@smalti/keyspace';
 import { expect, it } from 'vitest';
 import { TABLE } from '../../src/resp/commands/table.ts';
 import type { Call, RespCommand } from '../../src/resp/context/command.ts';
@@ -73,7 +73,7 @@ it('the flags write and denyoom of each command follow from the row of its opera
     const step = stepOf(command);
     if (step === undefined) return `${command.name} sent nothing: add it to ARGUMENTS`;
     const number = operations.find(({ op }) => op === step.op)?.number ?? 0;
-    return [command.name, !isQueryNumber(number), needsMemory(step as KvCommand)].join();
+    return [command.name, !isQueryOpcode(number), needsMemory(step as KvCommand)].join();
   });
   expect(commands.length).toBeGreaterThan(100);
   expect(declared).toEqual(derived);

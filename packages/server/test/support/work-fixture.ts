@@ -1,5 +1,5 @@
 import { silentLogger } from '@smalti/core';
-import { type KvCommand, takenIn } from '@smalti/keyspace';
+import { decodeTakenJobs, type KvCommand } from '@smalti/keyspace';
 import { NO_EXTRAS } from '@smalti/keyspace/wire';
 import { Access, type AuditOrder } from '@smalti/node/internal';
 import { HttpServer } from '../../src/http/http-server.ts';
@@ -52,7 +52,7 @@ export class WorkFixture {
         ? { op: 'take', name, lease: TERMS.leaseMs, attempts, count: 1 }
         : { op: 'takejobs', name, terms: { ...TERMS, attempts }, count: 1, suspect: false },
     );
-    const [job] = takenIn(result).jobs;
+    const [job] = decodeTakenJobs(result).jobs;
     if (job === undefined) throw new Error(`queue ${name} has no job to take`);
     return { name, id: job.id, token: job.token };
   }

@@ -1,12 +1,12 @@
 import { toText } from '@smalti/collections/backend';
 import {
+  decodeTakenJobs,
   effectiveTerms,
   type JobTerms,
   type KvCommand,
   type KvResult,
   type KvStep,
   TRANSACTION_LOCK_PREFIX,
-  takenIn,
 } from '@smalti/keyspace/wire';
 import type { SimProcess, Simulation } from '@smalti/simulator';
 
@@ -63,7 +63,7 @@ export class HeldLeases {
       if (lease !== undefined) lease.endsAt = now + lease.durationMs;
     };
     const take = (name: string, workerTerms: JobTerms): void => {
-      for (const { id, terms, attempt, lostLeases } of takenIn(result).jobs) {
+      for (const { id, terms, attempt, lostLeases } of decodeTakenJobs(result).jobs) {
         const { leaseMs, maxLostLeases, attempts } = effectiveTerms(terms, workerTerms);
         leases.set(keyOf(name, id), {
           kind: 'job',

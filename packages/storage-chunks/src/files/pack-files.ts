@@ -1,4 +1,4 @@
-import { invariant, type PartName } from '@smalti/core';
+import { type ChunkName, invariant } from '@smalti/core';
 import {
   abandon,
   allocate,
@@ -10,29 +10,29 @@ import {
   unlink,
   writeAndSync,
 } from '@smalti/core/steps';
+import type { ChunkIndex } from '../chunk-index.ts';
 import { isFull } from '../errors.ts';
 import { bytesInBatch, encodeBatch, roundUp } from '../format/batch.ts';
-import { listedPart } from '../format/index-file.ts';
-import type { PartIndex } from '../part-index.ts';
+import { listedChunk } from '../format/index-file.ts';
+import { ChunkReads } from './chunk-reads.ts';
 import type { Environment } from './environment.ts';
 import { IndexFiles } from './index-files.ts';
 import { returnWriter, takeWriter } from './kept-writer.ts';
 import { type Pack, packPath } from './pack.ts';
-import { PartReads } from './part-reads.ts';
 
 /** For batches smaller than this, disk space is preallocated in steps of this many bytes. */
 const PREALLOCATION_BYTES = 256 * 1024;
 
 /** A chunk and its name. */
-export type NamedPart = readonly [PartName, Uint8Array];
+export type NamedChunk = readonly [ChunkName, Uint8Array];
 
 /** The pack files of a store, which hold its chunks. Writes must not overlap; reads may be concurrent. */
 export class PackFiles {
   readonly indexFiles: IndexFiles;
   readonly #env: Environment;
-  readonly #index: PartIndex;
+  readonly #index: ChunkIndex;
   readonly #packs = new Set<Pack>();
-  readonly #reads: PartReads;
+  readonly #reads: ChunkReads;
   /** The pack being written, or null if a new one must be created. */
   #current: Pack | null = null;
   /** True if a new pack's directory entry has not been synced yet. */
@@ -40,11 +40,11 @@ export class PackFiles {
   #lastNumber = 0;
   #sequence = 0;
 
-  constructor(env: Environment, index: PartIndex) {
+  constructor(env: Environment, index: ChunkIndex) {
     this.#env = env;
     this.#index = index;
     this.indexFiles = new IndexFiles(env);
-    this.#reads = new PartReads(env, index, this.indexFiles);
+    this.#reads = new ChunkReads(env, index, this.indexFiles);
   }
 
   get packs(): ReadonlySet<Pack> {
@@ -67,17 +67,17 @@ export class PackFiles {
    * Reads a chunk. `done` is called once, asynchronously, with null if the chunk is missing or damaged. A damaged chunk is removed from
    * the index.
    */
-  get(name: PartName, done: (bytes: Uint8Array | null) => void): void {
+  get(name: ChunkName, done: (bytes: Uint8Array | null) => void): void {
     this.#reads.get(name, done);
   }
 
   /** Reads a chunk as {@link get} does, but synchronously. The disk's files must have `readNow`. */
-  getNow(name: PartName): Uint8Array | null {
+  getNow(name: ChunkName): Uint8Array | null {
     return this.#reads.getNow(name);
   }
 
   /** Reads several chunks, each as {@link get} does. */
-  read(names: readonly PartName[]): Steps<(Uint8Array | null)[]> {
+  read(names: readonly ChunkName[]): Steps<(Uint8Array | null)[]> {
     return call((done) => {
       const answers: (Uint8Array | null)[] = names.map(() => null);
       let left = names.length;
@@ -98,16 +98,16 @@ export class PackFiles {
    *
    * @throws DiskError `full` if space ran out: some chunks may be stored, and the call can be retried. Any other error is fatal.
    */
-  *write(parts: readonly NamedPart[]): Steps<void> {
+  *write(chunks: readonly NamedChunk[]): Steps<void> {
     const { batchBytes } = this.#env.options;
-    for (let at = 0; at < parts.length; ) {
+    for (let at = 0; at < chunks.length; ) {
       let bytes = 0;
       let to = at;
-      while (to < parts.length && (to === at || bytes < batchBytes)) {
-        bytes += bytesInBatch(parts[to]?.[1].length ?? 0);
+      while (to < chunks.length && (to === at || bytes < batchBytes)) {
+        bytes += bytesInBatch(chunks[to]?.[1].length ?? 0);
         to += 1;
       }
-      yield* this.#writeBatch(parts.slice(at, to));
+      yield* this.#writeBatch(chunks.slice(at, to));
       at = to;
     }
   }
@@ -125,7 +125,7 @@ export class PackFiles {
 
   /** Removes a pack that has no chunks left in the index. The removal need not be durable. */
   *remove(pack: Pack): Steps<void> {
-    invariant(pack.parts === 0, `${pack.file.path} is removed only when it holds no chunks`);
+    invariant(pack.chunks === 0, `${pack.file.path} is removed only when it holds no chunks`);
     this.seal(pack);
     yield* this.indexFiles.remove(pack);
     yield* unlink(this.#env.disk, pack.file.path);
@@ -138,7 +138,7 @@ export class PackFiles {
     for (const pack of this.#packs) yield* abandon(pack.file);
   }
 
-  *#writeBatch(parts: readonly NamedPart[]): Steps<void> {
+  *#writeBatch(chunks: readonly NamedChunk[]): Steps<void> {
     const { clock, scheduler, hasher, meter } = this.#env;
     const pack = yield* this.#packToWrite();
     const began = clock.now();
@@ -146,14 +146,14 @@ export class PackFiles {
     this.#sequence += 1;
     const numbers = { sequence: this.#sequence, pack: pack.number };
     const writer = takeWriter();
-    const { bytes, head, placed } = encodeBatch(parts, numbers, hasher, writer);
+    const { bytes, head, placed } = encodeBatch(chunks, numbers, hasher, writer);
     scheduler.pacer?.worked(clock.now() - began);
     // Large batches skip preallocation, because zero-filling would write their bytes twice.
     if (bytes.length < PREALLOCATION_BYTES) yield* this.#allocate(pack, pack.end + bytes.length);
     yield* this.#orCut(pack, writeAndSync(pack.file, pack.end, bytes));
     pack.allocated = Math.max(pack.allocated, pack.end + bytes.length);
-    for (const { name, bytes: part, at } of placed) this.#index.set(name, pack, pack.end + at, part.length);
-    this.indexFiles.add(pack, { at: pack.end, head, parts: placed.map(listedPart) });
+    for (const { name, bytes: chunk, at } of placed) this.#index.set(name, pack, pack.end + at, chunk.length);
+    this.indexFiles.add(pack, { at: pack.end, head, chunks: placed.map(listedChunk) });
     pack.end += roundUp(bytes.length);
     returnWriter(writer);
     meter.count('chunks.written_bytes', bytes.length);
@@ -176,7 +176,7 @@ export class PackFiles {
     this.#lastNumber = number;
     const file = yield* open(this.#env.disk, packPath(number), 'create');
     this.#unnamed = true;
-    const pack = { number, file, end: 0, allocated: 0, parts: 0, reading: 0, removed: false };
+    const pack = { number, file, end: 0, allocated: 0, chunks: 0, reading: 0, removed: false };
     this.#packs.add(pack);
     this.#current = pack;
     return pack;

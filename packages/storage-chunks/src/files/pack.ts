@@ -9,7 +9,7 @@ export interface Pack {
   /** The length up to which the file has disk blocks allocated. */
   allocated: number;
   /** The number of indexed chunks in this pack. */
-  parts: number;
+  chunks: number;
   /** The number of reads in flight. The file stays open until they finish. */
   reading: number;
   /** The index generation that began when a chunk of this pack was last found damaged or unreadable. */

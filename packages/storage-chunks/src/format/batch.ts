@@ -1,4 +1,4 @@
-import { ByteReader, ByteWriter, fromHex, type Hasher, type PartName, toHex } from '@smalti/core';
+import { ByteReader, ByteWriter, type ChunkName, fromHex, type Hasher, toHex } from '@smalti/core';
 
 // A pack is a sequence of batches. Each starts at a multiple of 512 bytes, and has a 32-byte header followed by chunks. Each batch is
 // written and synced before the next one is written.
@@ -7,7 +7,7 @@ import { ByteReader, ByteWriter, fromHex, type Hasher, type PartName, toHex } fr
 export const SECTOR_BYTES = 512;
 export const HEAD_BYTES = 32;
 /** The overhead of a chunk in a batch: its name and length. */
-const PART_HEAD = 36;
+const CHUNK_HEAD = 36;
 const MAGIC = 0x6b_63_61_70;
 
 /** The header of a batch. */
@@ -20,15 +20,15 @@ export interface BatchHead {
 }
 
 /** A chunk and its offset within its batch. */
-export interface PlacedPart {
-  readonly name: PartName;
+export interface PlacedChunk {
+  readonly name: ChunkName;
   readonly bytes: Uint8Array;
   readonly at: number;
 }
 
 /** Returns the space that a chunk of `length` bytes takes in a batch. */
 export function bytesInBatch(length: number): number {
-  return PART_HEAD + length;
+  return CHUNK_HEAD + length;
 }
 
 /** Rounds `bytes` up to the next batch boundary. */
@@ -38,14 +38,14 @@ export function roundUp(bytes: number): number {
 
 /** Encodes a batch into the buffer of `writer`. Returns the bytes, the header and the offset of each chunk. */
 export function encodeBatch(
-  parts: readonly (readonly [PartName, Uint8Array])[],
+  chunks: readonly (readonly [ChunkName, Uint8Array])[],
   { sequence, pack }: { readonly sequence: number; readonly pack: number },
   hasher: Hasher,
   writer: ByteWriter,
-): { readonly bytes: Uint8Array; readonly head: BatchHead; readonly placed: readonly PlacedPart[] } {
-  const bodyBytes = parts.reduce((sum, [, { length }]) => sum + bytesInBatch(length), 0);
+): { readonly bytes: Uint8Array; readonly head: BatchHead; readonly placed: readonly PlacedChunk[] } {
+  const bodyBytes = chunks.reduce((sum, [, { length }]) => sum + bytesInBatch(length), 0);
   writer.reset(HEAD_BYTES + bodyBytes).raw(new Uint8Array(HEAD_BYTES));
-  const placed = parts.map(([name, bytes]) => {
+  const placed = chunks.map(([name, bytes]) => {
     writer.raw(fromHex(name)).u32(bytes.length);
     const at = writer.length;
     writer.raw(bytes);
@@ -72,15 +72,15 @@ export function decodeHead(bytes: Uint8Array, pack: number, hasher: Hasher): Bat
 }
 
 /** Decodes as many chunks of a batch body as possible, without verifying them. */
-export function readBody(body: Uint8Array): readonly PlacedPart[] {
-  const parts: PlacedPart[] = [];
+export function readBody(body: Uint8Array): readonly PlacedChunk[] {
+  const chunks: PlacedChunk[] = [];
   const reader = new ByteReader(body);
-  while (reader.remaining >= PART_HEAD) {
-    const name = toHex(reader.raw(32)) as PartName;
+  while (reader.remaining >= CHUNK_HEAD) {
+    const name = toHex(reader.raw(32)) as ChunkName;
     const length = reader.u32();
     if (length > reader.remaining) break;
     const at = HEAD_BYTES + reader.offset;
-    parts.push({ name, bytes: reader.raw(length), at });
+    chunks.push({ name, bytes: reader.raw(length), at });
   }
-  return parts;
+  return chunks;
 }

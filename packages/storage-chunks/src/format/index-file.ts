@@ -1,13 +1,13 @@
 import {
   ByteReader,
   ByteWriter,
+  type ChunkName,
   DecodeError,
   fromHex,
   type Hasher,
-  type PartName,
   toHex,
 } from '@smalti/core';
-import type { BatchHead, PlacedPart } from './batch.ts';
+import type { BatchHead, PlacedChunk } from './batch.ts';
 
 // An index file lists batches of one pack. It has a magic number, the pack's number, the batches, and a CRC of all earlier bytes. A batch
 // has its offset in the pack, its header's fields and a count of chunks. A chunk has its name, its offset in the batch and its length.
@@ -16,11 +16,11 @@ import type { BatchHead, PlacedPart } from './batch.ts';
 const MAGIC = 0x31_78_69_70;
 const CRC_BYTES = 4;
 const ENTRY_HEAD_BYTES = 24;
-const PART_BYTES = 40;
+const CHUNK_BYTES = 40;
 
 /** A chunk and its place within its batch. */
-export interface ListedPart {
-  readonly name: PartName;
+export interface ListedChunk {
+  readonly name: ChunkName;
   readonly at: number;
   readonly length: number;
 }
@@ -29,11 +29,11 @@ export interface ListedPart {
 export interface ListedBatch {
   readonly at: number;
   readonly head: BatchHead;
-  readonly parts: readonly ListedPart[];
+  readonly chunks: readonly ListedChunk[];
 }
 
 /** Returns what an index lists of a chunk. */
-export function listedPart({ name, at, bytes }: PlacedPart): ListedPart {
+export function listedChunk({ name, at, bytes }: PlacedChunk): ListedChunk {
   return { name, at, length: bytes.length };
 }
 
@@ -49,10 +49,10 @@ export function packOfIndex(name: string): number | null {
 }
 
 /** Encodes the entry of one batch, for {@link encodeIndex}. */
-export function encodeEntry({ at, head, parts }: ListedBatch): Uint8Array {
-  const writer = new ByteWriter(ENTRY_HEAD_BYTES + parts.length * PART_BYTES);
-  writer.u32(at).u64(head.sequence).u32(head.bodyBytes).u32(head.bodyCrc).u32(parts.length);
-  for (const part of parts) writer.raw(fromHex(part.name)).u32(part.at).u32(part.length);
+export function encodeEntry({ at, head, chunks }: ListedBatch): Uint8Array {
+  const writer = new ByteWriter(ENTRY_HEAD_BYTES + chunks.length * CHUNK_BYTES);
+  writer.u32(at).u64(head.sequence).u32(head.bodyBytes).u32(head.bodyCrc).u32(chunks.length);
+  for (const chunk of chunks) writer.raw(fromHex(chunk.name)).u32(chunk.at).u32(chunk.length);
   return writer.finish();
 }
 
@@ -82,8 +82,8 @@ export function decodeIndex(bytes: Uint8Array, pack: number, hasher: Hasher): re
 function readBatch(reader: ByteReader): ListedBatch {
   const at = reader.u32();
   const head = { sequence: reader.u64(), bodyBytes: reader.u32(), bodyCrc: reader.u32() };
-  const parts: ListedPart[] = [];
+  const chunks: ListedChunk[] = [];
   for (let left = reader.u32(); left > 0; left--)
-    parts.push({ name: toHex(reader.raw(32)) as PartName, at: reader.u32(), length: reader.u32() });
-  return { at, head, parts };
+    chunks.push({ name: toHex(reader.raw(32)) as ChunkName, at: reader.u32(), length: reader.u32() });
+  return { at, head, chunks };
 }

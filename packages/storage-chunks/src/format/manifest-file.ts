@@ -1,4 +1,4 @@
-import { cursor, type Hasher, type Index, type Manifest, toPartName } from '@smalti/core';
+import { cursor, type Hasher, type Index, type Manifest, toChunkName } from '@smalti/core';
 import { decodeText, encodeText } from '@smalti/core/steps';
 
 /** The temporary name of a manifest while it is being written. */
@@ -43,7 +43,7 @@ export function decodeManifest(bytes: Uint8Array, hasher: Hasher): Manifest | nu
   try {
     return {
       anchor: cursor(Number(term), Number(index)),
-      root: toPartName(root),
+      root: toChunkName(root),
       format: Number(format),
       bytes: Number(all),
       agreed: agreed === 'yes',

@@ -87,8 +87,8 @@ export function* recover(
   yield* removeUnused(env, found);
   const highest = Math.max(...numbers);
   const kept = found.chain.map(({ segment: one }) => one);
-  const parts = { env, promises, groups, use };
-  if (isClean) return { ...parts, segments: new SegmentFiles(env, kept, highest + 1), end };
+  const common = { env, promises, groups, use };
+  if (isClean) return { ...common, segments: new SegmentFiles(env, kept, highest + 1), end };
 
   env.logger.warn('the end of the log was damaged and is discarded', {
     file: segmentName(segment.number),
@@ -101,7 +101,11 @@ export function* recover(
   // The sequence number in the hard-state file is a lower bound on what is synced. Batch numbering continues from the point where the
   // damaged tail was cut off, so update the file.
   yield* promises.write({ sequence: fresh.end.sequence, segment: fresh.segment.number }, states, null);
-  return { ...parts, segments: new SegmentFiles(env, [...kept, fresh.segment], highest + 2), end: fresh.end };
+  return {
+    ...common,
+    segments: new SegmentFiles(env, [...kept, fresh.segment], highest + 2),
+    end: fresh.end,
+  };
 }
 
 /**

@@ -3,7 +3,7 @@ import { KnownPeers } from '../known-peers.ts';
 import { type Request, RequestTable } from '../request-table.ts';
 import { RunAssembler } from '../run-assembler.ts';
 import { holesOf, intersect, type Span } from '../span.ts';
-import { Courtesy } from './courtesy.ts';
+import { CatchUpThrottle } from './catch-up-throttle.ts';
 import type { EntryMessage } from './entry-messages.ts';
 import type { EntrySettings } from './entry-settings.ts';
 
@@ -25,7 +25,7 @@ export interface Episode {
   readonly nonce: number;
   readonly peers: KnownPeers;
   readonly requests: RequestTable;
-  readonly throttle: Courtesy;
+  readonly throttle: CatchUpThrottle;
   /** The entries that are verified but not yet durable. */
   readonly runs: RunAssembler<Entry>;
   /** The `prevTerm` that came with each buffered run, keyed by the index of the run's first entry. */
@@ -49,7 +49,7 @@ export function newEpisode(settings: EntrySettings, cx: SessionContext): Episode
       maxRestMs: Math.min(capMs, 16 * electionMs),
       wrongLimit: 3,
     }),
-    throttle: new Courtesy(settings, cx.ceiling, cx.timing, cx.clock.now()),
+    throttle: new CatchUpThrottle(settings, cx.ceiling, cx.timing, cx.clock.now()),
     requests: new RequestTable({ silenceMs: Math.min(capMs, electionMs), capMs, hedgeMs: 2 * heartbeatMs }),
     runs: new RunAssembler(
       cx.verified.index + 1,

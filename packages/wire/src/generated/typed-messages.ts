@@ -1,5 +1,5 @@
 // Generated from ../../proto by 'pnpm generate'. Do not edit.
-import { fromHex, toHex, type Index, type MemberKey, type PartName, type Term } from '@smalti/core';
+import { fromHex, toHex, type Index, type MemberKey, type ChunkName, type Term } from '@smalti/core';
 import type { Writer } from 'protobufjs';
 import { smalti } from './messages.js';
 
@@ -188,7 +188,7 @@ export function readGroupMessage(message: smalti.group.v1.GroupMessage, body: No
         rows: raw.rowFirsts.map((_, i) => ({ first: raw.rowFirsts[i] as Index, term: raw.rowTerms[i] as Term })),
         through: (raw.through || null) as Index | null,
         entries: raw.entries,
-        anchor: raw.anchorRoot.length > 0 ? { at: { index: raw.anchorIndex as Index, term: raw.anchorTerm as Term }, root: toHex(raw.anchorRoot) as PartName } : null,
+        anchor: raw.anchorRoot.length > 0 ? { at: { index: raw.anchorIndex as Index, term: raw.anchorTerm as Term }, root: toHex(raw.anchorRoot) as ChunkName } : null,
       };
     }
     case 'sync': {
@@ -267,7 +267,7 @@ export function readGroupMessage(message: smalti.group.v1.GroupMessage, body: No
       const raw = message.checkpointReport as smalti.group.v1.CheckpointReport;
       return {
         type: 'checkpoint-report',
-        cut: raw.marker > 0 ? { marker: raw.marker as Index, root: toHex(raw.root) as PartName } : null,
+        cut: raw.marker > 0 ? { marker: raw.marker as Index, root: toHex(raw.root) as ChunkName } : null,
         format: raw.format,
         machine: raw.machine,
         wanted: raw.wanted as Index,
@@ -684,7 +684,7 @@ export interface CheckpointReport {
    * The marker index of the checkpoint that the sender has taken and stored durably, or 0 if none is requested.
    * The checkpoint's 32-byte root hash, or empty if there is none.
    */
-  readonly cut: { readonly marker: Index; readonly root: PartName } | null;
+  readonly cut: { readonly marker: Index; readonly root: ChunkName } | null;
   /** The newest checkpoint format that the sender can write, or 0 if it keeps no checkpoints. */
   readonly format: number;
   /** The newest state machine version that the sender supports. */
@@ -770,7 +770,7 @@ export interface CatchUp {
   /** Frames of entries right after the position. */
   readonly entries: Uint8Array;
   /** The sender's newest durable, agreed checkpoint: its marker and its 32-byte root hash. Empty if there is none. */
-  readonly anchor: { readonly at: { readonly index: Index; readonly term: Term }; readonly root: PartName } | null;
+  readonly anchor: { readonly at: { readonly index: Index; readonly term: Term }; readonly root: ChunkName } | null;
 }
 
 /** A sync strategy's message, which the group carries on the bulk lane without interpreting it. */

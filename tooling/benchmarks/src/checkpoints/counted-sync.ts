@@ -6,7 +6,7 @@ export interface Counts {
   readonly sent: number;
   readonly received: number;
   /** The received bytes that carry checkpoint chunks. */
-  readonly parts: number;
+  readonly chunks: number;
 }
 
 /**
@@ -16,7 +16,7 @@ export interface Counts {
 export class CountedSync {
   sent = 0;
   received = 0;
-  parts = 0;
+  chunks = 0;
   readonly #file: number;
   readonly #record = new Float64Array(1);
 
@@ -41,7 +41,7 @@ export class CountedSync {
             const message = codec.decode(bytes);
             this.received += bytes.length;
             if ((message as { readonly type?: string }).type === 'parts') {
-              this.parts += bytes.length;
+              this.chunks += bytes.length;
               this.#save();
             }
             return message;
@@ -52,7 +52,7 @@ export class CountedSync {
   }
 
   #save(): void {
-    this.#record[0] = this.parts;
+    this.#record[0] = this.chunks;
     writeSync(this.#file, new Uint8Array(this.#record.buffer), 0, 8, 0);
   }
 }

@@ -106,7 +106,7 @@ function status(): PeerStatus {
     failure: sync?.failure?.message ?? null,
     trouble,
     sources: sync?.totals.bySource ?? {},
-    counts: { sent: counted.sent, received: counted.received, parts: counted.parts },
+    counts: { sent: counted.sent, received: counted.received, chunks: counted.chunks },
   };
 }
 

@@ -11,13 +11,13 @@ import { deserialize, serialize } from 'node:v8';
 import {
   type Anchor,
   CheckpointCutter,
+  type ChunkName,
   type CutCheckpoint,
   EntryKind,
   encodeGenesis,
   Framer,
   type Genesis,
   type Index,
-  type PartName,
   SessionTable,
   type Snapshot,
   type SnapshotStateMachine,
@@ -40,7 +40,7 @@ const VALUE_BYTES = 84;
 
 interface Stored {
   readonly anchor: Anchor;
-  readonly chunks: ReadonlyMap<PartName, Uint8Array>;
+  readonly chunks: ReadonlyMap<ChunkName, Uint8Array>;
   /** The size of the source: its keys, its expiring keys, and its estimated memory. */
   readonly counts: readonly number[];
 }
@@ -84,7 +84,7 @@ async function cut(): Promise<Stored> {
     { index: 3, term: 2, stamp: TIME },
   );
   const cutter = new CheckpointCutter(checkpoint);
-  const chunks = new Map<PartName, Uint8Array>();
+  const chunks = new Map<ChunkName, Uint8Array>();
   while (cutter.result === null) for (const { name, bytes } of cutter.step(2 ** 20)) chunks.set(name, bytes);
   return { anchor: { at, root: (cutter.result as CutCheckpoint).name }, chunks, counts: countsOf() };
 }

@@ -44,12 +44,12 @@ export class Field implements AsyncDisposable {
   private constructor(
     cluster: Cluster,
     namespaces: Namespaces,
-    parts: readonly { readonly tmpfs: Tmpfs | null; readonly clock: FakeClock | null }[],
+    deps: readonly { readonly tmpfs: Tmpfs | null; readonly clock: FakeClock | null }[],
   ) {
     this.cluster = cluster;
     this.namespaces = namespaces;
     this.subjects = cluster.nodes.map((node, i) => {
-      const { tmpfs = null, clock = null } = parts[i] ?? {};
+      const { tmpfs = null, clock = null } = deps[i] ?? {};
       return new Subject(node, i, { tmpfs, clock }, (what) => this.faults.push(what));
     });
   }
@@ -71,11 +71,11 @@ export class Field implements AsyncDisposable {
     };
     const cluster = await Cluster.plan({ nodes, timing, limits: LIMITS, checkpoints, namespaces, env });
     // The first node keeps its log on the real disk, so that fast and slow disks are tested together.
-    const parts = cluster.nodes.map(({ id, place }, i) => ({
+    const deps = cluster.nodes.map(({ id, place }, i) => ({
       tmpfs: nemeses.includes('disk-full') && i > 0 ? new Tmpfs(place.data, diskBytes) : null,
       clock: clocks.get(id) ?? null,
     }));
-    const field = new Field(cluster, namespaces, parts);
+    const field = new Field(cluster, namespaces, deps);
     try {
       for (const subject of field.subjects) {
         const { number } = subject;

@@ -24,13 +24,13 @@ export class Subject {
   constructor(
     node: ClusterNode,
     number: number,
-    parts: { readonly tmpfs: Tmpfs | null; readonly clock: FakeClock | null },
+    deps: { readonly tmpfs: Tmpfs | null; readonly clock: FakeClock | null },
     fault: (what: string) => void,
   ) {
     this.node = node;
     this.number = number;
-    this.tmpfs = parts.tmpfs;
-    this.clock = parts.clock;
+    this.tmpfs = deps.tmpfs;
+    this.clock = deps.clock;
     this.#fault = fault;
   }
 

@@ -42,10 +42,15 @@ class Comparison {
   readonly #seen = new Set<string>();
   /** The pairs of differently named types whose comparison is in progress. */
   readonly #comparing = new Set<string>();
+  /** The released name of each renamed type that is still exported under that name, by the type's new name. */
+  readonly #releasedNames = new Map<string, string>();
 
   constructor(then: Surface, now: Surface) {
     this.#then = then;
     this.#now = now;
+    for (const [old, fresh] of then.modules.flatMap((module) => this.#exported(module))) {
+      if (nameOf(old) !== nameOf(fresh)) this.#releasedNames.set(nameOf(fresh), nameOf(old));
+    }
   }
 
   /** Compares a module's run-time exports. */
@@ -83,6 +88,11 @@ class Comparison {
       if (then !== null) this.#breaks.add(`${module} ${name}: is gone`);
       return [];
     });
+  }
+
+  /** Returns today's text of a type with the names that the release used. */
+  #asReleased(text: string): string {
+    return text.replace(/(?<!['"])\b\w+/g, (name) => this.#releasedNames.get(name) ?? name);
   }
 
   #declarations(
@@ -175,16 +185,20 @@ class Comparison {
         (role.made && then.readonly && !now.readonly) || (role.taken && !then.readonly && now.readonly);
       if (narrower) this.#breaks.add(`${where}: is ${now.readonly ? 'readonly now' : 'changed there now'}`);
       this.#shapes(then.of, now.of, role, `${where}[]`);
-    } else if (textOf(then) !== textOf(now) && !onlyAddsOptions(fresh, then)) {
+    } else if (!this.#isSameText(then, now) && !onlyAddsOptions(fresh, then)) {
       this.#breaks.add(`${where}: is ${textOf(now)} now, and was ${textOf(then)}`);
     }
+  }
+
+  #isSameText(then: Shape, now: Shape): boolean {
+    return [textOf(now), this.#asReleased(textOf(now))].includes(textOf(then));
   }
 
   /** Returns true if `then` and `now` refer to the same declaration, or to the same type from an external library. */
   #references(then: Reference, now: Reference, role: Role, where: string): boolean {
     const [old, fresh] = [this.#then.refersTo(then), this.#now.refersTo(now)];
     if (old !== null && fresh !== null) {
-      if (!isSame(old, fresh)) return false;
+      if (!isSame(old, fresh) && this.#releasedNames.get(nameOf(fresh)) !== nameOf(old)) return false;
       this.#declarations(old, fresh, role, [then.args, now.args]);
       return true;
     }
@@ -197,7 +211,10 @@ class Comparison {
   }
 
   #unions(then: readonly Shape[], now: readonly Shape[], role: Role, where: string): void {
-    const [old, fresh] = [byKey(this.#then, then), byKey(this.#now, now)];
+    const old = byKey(this.#then, then);
+    const fresh = new Map(
+      [...byKey(this.#now, now)].map(([key, shape]) => [old.has(key) ? key : this.#asReleased(key), shape]),
+    );
     // A hidden member may have been renamed.
     const [gone, ...moreGone] = [...old].filter(([key]) => !fresh.has(key));
     const [added, ...moreAdded] = [...fresh].filter(([key]) => !old.has(key));

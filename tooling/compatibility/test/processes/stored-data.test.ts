@@ -12,7 +12,7 @@ import {
   until,
 } from '@smalti/integration-tests/processes';
 import { nodePlatform, openDisk } from '@smalti/platform-node';
-import { wentBack } from '@smalti/raft';
+import { isRolledBack } from '@smalti/raft';
 import { openWal } from '@smalti/storage-wal';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Stored } from '../../released/0.2.0/library/stored.ts';
@@ -314,7 +314,7 @@ it.runIf(THOROUGH).each(RELEASES.filter((release) => isAtLeast(release, '0.2.0')
       await told<void>((done) => store.close(done));
       // The real group has recovered by now, but the node record still shows the rollback for every other group. Query it with a made-up
       // group id.
-      return wentBack(record, toGroupId('00'.repeat(32)));
+      return isRolledBack(record, toGroupId('00'.repeat(32)));
     };
     expect(await Promise.all(cluster.nodes.map(wasRolledBack))).toEqual([false, false, true]);
   },

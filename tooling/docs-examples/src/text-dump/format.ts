@@ -1,9 +1,9 @@
 import {
   type Anchor,
   type AnyStateMachine,
+  type ChunkName,
   decodeRoot,
   fromHex,
-  type PartName,
   type SyncContext,
   toHex,
   walkTree,
@@ -13,10 +13,10 @@ import { type AsyncSessionContext, importItems } from '@smalti/sync-kit';
 /** Yields a checkpoint as pages of text: a line with the root chunk, then a line `KEY VALUE` for each item, all in hex. */
 export async function* dump<Message>(
   cx: SyncContext<AnyStateMachine, Message>,
-  root: PartName,
+  root: ChunkName,
   pageBytes: number,
 ): AsyncGenerator<Uint8Array> {
-  const get = (name: PartName) =>
+  const get = (name: ChunkName) =>
     new Promise<Uint8Array | null>((resolve) =>
       cx.snapshots?.get(name, (_, bytes) => resolve(bytes ?? null)),
     );

@@ -1,10 +1,10 @@
-import { ERROR_CATALOGUE, type ErrorWords } from '@smalti/core/errors';
+import { ERROR_CATALOGUE, type ErrorDescription } from '@smalti/core/errors';
 import { HTTP_ERROR_CATALOGUE } from '@smalti/server/reference';
 import { code, table } from '../markdown.ts';
 
 const HEAD = ['code', 'it means', 'do'];
 
-const TITLES: Readonly<Record<ErrorWords['about'], string>> = {
+const TITLES: Readonly<Record<ErrorDescription['about'], string>> = {
   calls: 'Commands and reads',
   'client sessions': 'Client sessions',
   members: 'Members and operators',

@@ -7,8 +7,8 @@ import {
   type Upload,
 } from '@smalti/backup';
 import {
+  type ChunkName,
   type CommittedLog,
-  type PartName,
   type StoreCallback,
   silentLogger,
   silentMeter,
@@ -254,14 +254,14 @@ export class ModelNode {
     const leased = new Set<Checkpoint>();
     const store = {
       manifests: () => this.#markers.map(({ checkpoint }) => checkpoint?.manifest),
-      lease: (root: PartName) => {
+      lease: (root: ChunkName) => {
         const marker = this.#markers.find(({ checkpoint }) => checkpoint?.manifest.root === root);
         const checkpoint = marker?.checkpoint as Checkpoint;
         leased.add(checkpoint);
         return { renew: () => {}, release: () => leased.delete(checkpoint) };
       },
-      get: (name: PartName, done: StoreCallback<Uint8Array | null>) =>
-        done(null, [...leased].find(({ parts }) => parts.has(name))?.parts.get(name) ?? null),
+      get: (name: ChunkName, done: StoreCallback<Uint8Array | null>) =>
+        done(null, [...leased].find(({ chunks }) => chunks.has(name))?.chunks.get(name) ?? null),
     };
     const take = async ({ signal }: { signal: AbortSignal }): Promise<void> => {
       for (const newest = this.#markers.at(-1); this.#markers.at(-1) === newest; await this.#sleep(POLL_MS)) {

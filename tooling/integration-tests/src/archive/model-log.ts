@@ -1,6 +1,7 @@
 /** The committed log of a model cluster, and the state after each entry. It is the truth that restores are compared with. */
 import {
   CheckpointCutter,
+  type ChunkName,
   cursor,
   type Entry,
   EntryKind,
@@ -10,7 +11,6 @@ import {
   itemSource,
   type Manifest,
   nameOfEntry,
-  type PartName,
   textCodec,
   toClusterId,
   toGroupId,
@@ -32,7 +32,7 @@ const NO_PAYLOAD = new Uint8Array(0);
 
 export interface Checkpoint {
   readonly manifest: Manifest;
-  readonly parts: ReadonlyMap<PartName, Uint8Array>;
+  readonly chunks: ReadonlyMap<ChunkName, Uint8Array>;
 }
 
 /** A committed entry, and the state after it. Two logs share the points from before their fork. */
@@ -75,10 +75,10 @@ export function cutCheckpoint(
     sections: new Map([['machine', itemSource(items)]]),
     hasher,
   });
-  const parts = new Map<PartName, Uint8Array>();
-  while (cutter.result === null) for (const { name, bytes } of cutter.step(65_536)) parts.set(name, bytes);
+  const chunks = new Map<ChunkName, Uint8Array>();
+  while (cutter.result === null) for (const { name, bytes } of cutter.step(65_536)) chunks.set(name, bytes);
   const { name: root, bytes } = cutter.result;
-  return { manifest: { anchor, root, format: 1, bytes, agreed: true }, parts };
+  return { manifest: { anchor, root, format: 1, bytes, agreed: true }, chunks };
 }
 
 export class ModelLog {

@@ -74,7 +74,7 @@ export const BUGS: readonly Bug[] = [
       symptom: /an index precedes its pack/,
     },
     'archived-subtree-skipped': {
-      what: 'The walk does not descend below a part that the archive has',
+      what: 'The walk does not descend below a chunk that the archive has',
       marks: { 'skips-subtree': 'recent.has(name) || !isWanted(name)' },
       symptom: /is in none of its packs/,
     },

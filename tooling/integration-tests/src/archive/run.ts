@@ -35,8 +35,8 @@ function checkpointAt(index: number): Pick<Upload, 'manifest' | 'parts'> {
   const values = Array.from({ length: 48 }, (_, i) =>
     new SimRandom(`${i} ${Math.floor((index + Math.floor(i / 16)) / 3)}`).bytes(100),
   );
-  const { manifest, parts } = cutCheckpoint(values, index, index * CHECKPOINT_EVERY_MS);
-  return { manifest, parts: { get: async (names) => names.map((name) => parts.get(name) ?? null) } };
+  const { manifest, chunks } = cutCheckpoint(values, index, index * CHECKPOINT_EVERY_MS);
+  return { manifest, parts: { get: async (names) => names.map((name) => chunks.get(name) ?? null) } };
 }
 
 /** Checks the raw objects after every change, without the code under test. */

@@ -1,5 +1,5 @@
 import { ok } from 'node:assert';
-import { type KvCommand, type KvMachine, type KvResult, takenIn } from '@smalti/keyspace';
+import { decodeTakenJobs, type KvCommand, type KvMachine, type KvResult } from '@smalti/keyspace';
 import type { JobPage, JobView } from '@smalti/keyspace/wire';
 
 type Command<Op> = Extract<KvCommand, { readonly op: Op }>;
@@ -54,7 +54,7 @@ export class QueueInvariants {
       case 'take':
       case 'takejobs':
       case 'finishjobs': {
-        const { jobs } = takenIn(result);
+        const { jobs } = decodeTakenJobs(result);
         for (const { id, value } of jobs) this.#started(machine, id, value, context);
         if (command.op !== 'takejobs' || command.suspect) break;
         ok(jobs.length === 0 || wasDue, 'promise: workers sleep while a job can start');

@@ -1,19 +1,19 @@
 import { deepStrictEqual, ok } from 'node:assert';
 import {
-  idOf,
+  decodeTakenJobs,
   type KvCommand,
   KvMachine,
   type KvQuery,
   type KvResult,
   kvResults,
-  takenIn,
+  parseJobId,
 } from '@smalti/keyspace';
 import {
+  decodeJobNotes,
   JOB_STATES,
   type JobEventPage,
   type JobPage,
   NO_EXTRAS,
-  notesIn,
   type QueueView,
 } from '@smalti/keyspace/wire';
 import { Simulation } from '@smalti/simulator';
@@ -167,7 +167,7 @@ export class QueueRun {
   #put(): void {
     const delay = this.#delay();
     this.#apply({ op: 'put', name, delay, payloads: [this.#payload] });
-    this.#enqueue(idOf(`${this.#model.time * 1_000}-0`) ?? '', delay, {});
+    this.#enqueue(parseJobId(`${this.#model.time * 1_000}-0`) ?? '', delay, {});
   }
 
   #addition(): Extract<KvCommand, { op: 'addjobs' }> {
@@ -213,7 +213,7 @@ export class QueueRun {
       trace: added.trace,
     };
     const ids = addition.dedupKeys.map((dedupKey, place) => {
-      const id = dedup.get(dedupKey) ?? idOf(`${time * 1_000}-${place}`) ?? '';
+      const id = dedup.get(dedupKey) ?? parseJobId(`${time * 1_000}-${place}`) ?? '';
       const options = {
         ...shared,
         dedupKey,
@@ -249,11 +249,11 @@ export class QueueRun {
   }
 
   #compareTaken(result: KvResult, expected: ModelJob[]): ModelJob[] {
-    const { jobs } = takenIn(result);
+    const { jobs } = decodeTakenJobs(result);
     const hasNotes = result.kind === 'results';
     deepStrictEqual(
       jobs.map(({ id, attempt, value, notes }) => {
-        const { trace, errors } = notesIn(notes);
+        const { trace, errors } = decodeJobNotes(notes);
         return [id, attempt, value, ...(hasNotes ? [trace, errors.map((error) => error.attempt)] : [])];
       }),
       expected.map(({ id, attempt, payload, trace, errors }) => [

@@ -9,7 +9,7 @@ import {
   toPeerId,
 } from '@smalti/core';
 import { logReplay } from '@smalti/log-replay';
-import { findRemains, foundFromRemains, type RestoreRecord } from '@smalti/raft';
+import { bootstrapFromSurvivor, inspectSurvivor, type RestoreRecord } from '@smalti/raft';
 import { snapshotSync } from '@smalti/snapshot-sync';
 import { memoryStore } from '@smalti/storage-memory';
 import { check } from '../scripted-cluster.ts';
@@ -123,8 +123,8 @@ export class Disaster extends SimCluster<string, string, number, TallyMachine> {
       address: id,
       preference: 'normal',
     } as const;
-    const remains = await findRemains(old, ports.hasher);
-    await foundFromRemains(
+    const remains = await inspectSurvivor(old, ports.hasher);
+    await bootstrapFromSurvivor(
       old,
       remains,
       { cluster, group, member },

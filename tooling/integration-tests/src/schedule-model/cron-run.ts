@@ -1,16 +1,23 @@
 import { deepEqual, equal, ok } from 'node:assert';
 import { planChange, planFiring, planStored, timingIn } from '@smalti/collections/cron';
-import { demandsOf, type KvCommand, KvMachine, type KvResult, NO_TERMS, takenIn } from '@smalti/keyspace';
+import {
+  decodeTakenJobs,
+  demandsOf,
+  type KvCommand,
+  KvMachine,
+  type KvResult,
+  NO_TERMS,
+} from '@smalti/keyspace';
 import {
   correctionOf,
+  decodeJobNotes,
+  decodeRunNote,
   type Fired,
   type JobPage,
   NO_EXTRAS,
-  notesIn,
   OVERLAPS,
   type Overlap,
   type QueueView,
-  runNoteIn,
   type ScheduleRecord,
   type ScheduleView,
   type StoredSchedulePage,
@@ -158,9 +165,10 @@ export class CronRun {
       return;
     }
     const terms = { ...NO_TERMS, attempts: 1_000, leaseMs: 1_000 * HOUR_MS };
-    for (const job of takenIn(this.#execute({ op: 'takejobs', name, terms, count: 2, suspect: false }))
-      .jobs) {
-      const [run, note] = [this.#runs.get(job.id) as Run, runNoteIn(notesIn(job.notes).run)];
+    for (const job of decodeTakenJobs(
+      this.#execute({ op: 'takejobs', name, terms, count: 2, suspect: false }),
+    ).jobs) {
+      const [run, note] = [this.#runs.get(job.id) as Run, decodeRunNote(decodeJobNotes(job.notes).run)];
       deepEqual(note, { id: run.schedule, at: run.at ?? note.at }, 'a job names another occurrence');
       equal(runningOf(run.schedule), undefined, 'two runs overlap');
       Object.assign(run, { hasStarted: true, token: job.token });

@@ -1,5 +1,5 @@
 import { ok } from 'node:assert';
-import { type KvCommand, KvMachine, NO_TERMS, takenIn } from '@smalti/keyspace';
+import { decodeTakenJobs, type KvCommand, KvMachine, NO_TERMS } from '@smalti/keyspace';
 import type { Occurrence, ScheduleView } from '@smalti/keyspace/wire';
 import { Simulation } from '@smalti/simulator';
 
@@ -51,7 +51,7 @@ export function runSchedules(seed: number): number {
       });
     const command = random.pick(sent.slice(-8));
     machine.apply(command, { time });
-    const { jobs } = takenIn(
+    const { jobs } = decodeTakenJobs(
       machine.apply({ op: 'takejobs', name, terms: NO_TERMS, count: 1, suspect: false }, { time }),
     );
     for (const { id, token, value } of jobs) {

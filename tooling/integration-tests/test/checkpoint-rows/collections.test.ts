@@ -135,7 +135,7 @@ describe('a reader of maps, sets, vecs and queues', () => {
     await expectItems(cluster, [reader], itemsOf(200, 50_000));
   });
 
-  it('gets values that are larger than any part', async () => {
+  it('gets values that are larger than any chunk', async () => {
     const large = itemsOf(2).map((item) => ({ ...item, value: item.value.repeat(20_000) }));
     const cluster = await frozenCollections((four) => four.add(large));
     await expectItems(cluster, [await cluster.reader('r1')], large);

@@ -5,7 +5,7 @@ import { expectInstalled } from '../../src/kv-rows.ts';
 
 const ITEMS = 5_000;
 const ITEM_BYTES = 400;
-const PART_BYTES = 4 * 1024;
+const CHUNK_BYTES = 4 * 1024;
 
 describe('a follower that was away for a while', () => {
   it('fetches almost nothing of a checkpoint that shares almost everything with its own', async () => {
@@ -42,11 +42,11 @@ describe('a follower that was away for a while', () => {
     const bytes = newer?.bytes ?? 0;
     const { partsReused = 0, bytesTotal = 0 } = (last as SyncProgress | null) ?? {};
     const { bySource = {} } = late.group.status().sync?.totals ?? {};
-    const fetched = Object.values(bySource).reduce((sum, parts) => sum + parts, 0);
+    const fetched = Object.values(bySource).reduce((sum, chunks) => sum + chunks, 0);
     expect(bytesTotal).toBe(bytes);
     expect(bytes).toBeGreaterThan(ITEMS * ITEM_BYTES);
     expect(fetched).toBeGreaterThan(0);
-    expect(fetched * PART_BYTES).toBeLessThan(bytes / 20);
+    expect(fetched * CHUNK_BYTES).toBeLessThan(bytes / 20);
     expect(received).toBeLessThan(bytes / 20);
     expect(partsReused).toBeGreaterThan(0);
   });

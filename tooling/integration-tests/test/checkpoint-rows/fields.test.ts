@@ -8,7 +8,7 @@ import { expect, it } from 'vitest';
 const FIELDS = often(50_000, 1_000_000);
 
 /** Returns the chunks of a checkpoint of the state machine, keyed by their hash. */
-function partsOf(machine: KvMachine): Map<string, Uint8Array> {
+function chunksOf(machine: KvMachine): Map<string, Uint8Array> {
   const snapshot = machine.createSnapshot();
   const cutter = new CheckpointCutter({
     header: {
@@ -23,20 +23,20 @@ function partsOf(machine: KvMachine): Map<string, Uint8Array> {
     sections: new Map([['state', itemSource(snapshot.items(0, snapshot.length))]]),
     hasher: nodeHasher,
   });
-  const parts = new Map<string, Uint8Array>();
-  while (cutter.result === null) for (const { name, bytes } of cutter.step(2 ** 20)) parts.set(name, bytes);
-  return parts;
+  const chunks = new Map<string, Uint8Array>();
+  while (cutter.result === null) for (const { name, bytes } of cutter.step(2 ** 20)) chunks.set(name, bytes);
+  return chunks;
 }
 
-it('a field of a large hash changes few parts of a checkpoint', () => {
+it('a field of a large hash changes few chunks of a checkpoint', () => {
   const machine = new KvMachine();
   const hset = (items: readonly (readonly [string, string])[]) => {
     return machine.apply({ op: 'hset', key: 'h', when: 'always', expiry: 'never', items }, { time: 0 });
   };
   hset(Array.from({ length: FIELDS }, (_, i) => [`user:${i}`, `the value of the user with number ${i}`]));
-  const before = partsOf(machine);
+  const before = chunksOf(machine);
   hset([[`user:${FIELDS >> 1}`, 'another']]);
-  const after = partsOf(machine);
+  const after = chunksOf(machine);
   const changed = [...after].filter(([name]) => !before.has(name)).map(([, bytes]) => bytes.length);
   const all = [...after.values()].reduce((sum, { length }) => sum + length, 0);
   expect(all).toBeGreaterThan(FIELDS * 40);

@@ -4,26 +4,26 @@ import { toLogger } from '@smalti/platform-node';
 import { describe, expect, it } from 'vitest';
 import { bulk, items, KvCluster } from '../../src/kv-cluster.ts';
 import { expectInstalled } from '../../src/kv-rows.ts';
-import { type Lie, lyingParts } from '../../src/lying-parts.ts';
+import { type Lie, lyingChunks } from '../../src/lying-chunks.ts';
 
 const ITEMS = 3_000;
 
 /** Each kind of false response corrupts or reorders every chunk of every reply. */
 const LIES: Readonly<Record<string, Lie>> = {
-  'damages parts': (parts) =>
-    parts.map((bytes) => {
+  'damages chunks': (chunks) =>
+    chunks.map((bytes) => {
       const copy = Uint8Array.from(bytes);
       const at = copy.length >> 1;
       copy[at] = (copy[at] ?? 0) ^ 1;
       return copy;
     }),
-  'shortens parts': (parts) => parts.map((bytes) => bytes.slice(0, -1)),
-  'adds to parts': (parts) => parts.map((bytes) => Uint8Array.from([...bytes, 0])),
-  'gives parts in another order': (parts) =>
+  'shortens chunks': (chunks) => chunks.map((bytes) => bytes.slice(0, -1)),
+  'adds to chunks': (chunks) => chunks.map((bytes) => Uint8Array.from([...bytes, 0])),
+  'gives chunks in another order': (chunks) =>
     // A single chunk cannot be reordered.
-    parts.length < 2 ? [new Uint8Array(9)] : [...parts.slice(1), ...parts.slice(0, 1)],
-  'gives parts without bytes': (parts) => parts.map(() => new Uint8Array(0)),
-  'gives no parts': () => [],
+    chunks.length < 2 ? [new Uint8Array(9)] : [...chunks.slice(1), ...chunks.slice(0, 1)],
+  'gives chunks without bytes': (chunks) => chunks.map(() => new Uint8Array(0)),
+  'gives no chunks': () => [],
 };
 
 describe.each(Object.keys(LIES))('a provider that %s', (lie) => {
@@ -39,7 +39,7 @@ describe.each(Object.keys(LIES))('a provider that %s', (lie) => {
       sync: (id) => [
         autoSync([
           logReplay(),
-          lyingParts((parts) => (liars.includes(id) ? (LIES[lie] as Lie)(parts) : parts)),
+          lyingChunks((chunks) => (liars.includes(id) ? (LIES[lie] as Lie)(chunks) : chunks)),
         ]),
       ],
       logger: (id) => toLogger(id === 'r1' && { warn }),
@@ -55,7 +55,7 @@ describe.each(Object.keys(LIES))('a provider that %s', (lie) => {
     await cluster.expectEqual(ITEMS);
     expect([...named].sort()).toEqual(liars);
     const { bySource } = reader.group.status().sync?.totals ?? {};
-    const gave = Object.entries(bySource ?? {}).filter(([, parts]) => parts > 0);
+    const gave = Object.entries(bySource ?? {}).filter(([, chunks]) => chunks > 0);
     expect(gave.map(([id]) => id).filter((id) => liars.includes(id))).toEqual([]);
   });
 });

@@ -72,7 +72,7 @@ describe('a reader that installs a checkpoint', () => {
   });
 
   it.runIf(THOROUGH)(
-    'with values of several MiB, which are larger than any part',
+    'with values of several MiB, which are larger than any chunk',
     async () => {
       const random = new SimRandom('large values');
       const large = Array.from({ length: 2 }, (_, i): [string, string] => [

@@ -1,4 +1,4 @@
-import type { Order } from '@smalti/raft';
+import type { AdminOperation } from '@smalti/raft';
 import { describe, expect, it } from 'vitest';
 import { Clients } from '../../src/clients.ts';
 import { type CounterCluster, counterCluster, expectEqual } from '../../src/counter-cluster.ts';
@@ -31,7 +31,7 @@ const JOIN = { peers: {}, join: ['n1'] };
 
 describe('nodes that join automatically', () => {
   it('become learners, and voters when that gives an odd number of voters', async () => {
-    const orders: Order[] = [];
+    const orders: AdminOperation[] = [];
     const cluster = await alone({ join: { ordered: (order) => orders.push(order) } });
     await cluster.sim.complete(cluster.member('n1').group.execute(5));
     await cluster.boot('n2', JOIN);

@@ -1,7 +1,7 @@
 import {
   type CheckpointView,
+  type ChunkName,
   jsonCodec,
-  type PartName,
   RejectCommand,
   type Snapshot,
   type SnapshotItem,
@@ -17,7 +17,7 @@ export type Addition = readonly [from: number, to: number, amount: number];
 export class Database {
   rows = new Map<string, string>();
   written = new Map<string, number>();
-  root: PartName | null | undefined;
+  root: ChunkName | null | undefined;
   /** The number of rows that installs have written. */
   installedRows = 0;
   rebuilds = 0;

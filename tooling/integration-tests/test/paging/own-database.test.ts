@@ -1,5 +1,5 @@
 import { THOROUGH } from '@smalti/config/thorough';
-import { type Logger, type PartName, SmaltiError, silentLogger, textCodec } from '@smalti/core';
+import { type ChunkName, type Logger, SmaltiError, silentLogger, textCodec } from '@smalti/core';
 import type { CheckpointOptions } from '@smalti/raft';
 import { snapshotSync } from '@smalti/snapshot-sync';
 import { describe, expect, it, vi } from 'vitest';
@@ -60,12 +60,12 @@ class Cluster extends SimCluster<Addition, null, number, DatabaseMachine> {
 
   /** Deletes the leaves that hold this row from a node's store. */
   lose(id: string, i: number, count = 1): void {
-    const { parts } = this.store(id).data;
-    const lost = [...parts].filter(([, bytes]) =>
+    const { parts: chunks } = this.store(id).data;
+    const lost = [...chunks].filter(([, bytes]) =>
       new RegExp(`${keyOf(i)}.${rowOf(count)}`, 's').test(Buffer.from(bytes).toString('latin1')),
     );
     expect(lost).not.toEqual([]);
-    for (const [name] of lost) parts.delete(name as PartName);
+    for (const [name] of lost) chunks.delete(name as ChunkName);
   }
 
   /** Checks that every node has this total, and computes the agreed root of another checkpoint. */
@@ -113,7 +113,7 @@ describe('a machine with its own database', () => {
 
   it('has its items appended if it declines the view, and takes the next one', async () => {
     const { cluster, id, db } = await grown();
-    db.root = 'ab'.repeat(32) as PartName;
+    db.root = 'ab'.repeat(32) as ChunkName;
     db.rows.set(keyOf(999), rowOf(7));
     for (let restarts = 0; restarts < 2; restarts++) await cluster.restart(id);
     await cluster.converge();

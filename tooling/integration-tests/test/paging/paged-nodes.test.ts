@@ -1,4 +1,4 @@
-import { type Logger, type PartName, SmaltiError, silentLogger } from '@smalti/core';
+import { type ChunkName, type Logger, SmaltiError, silentLogger } from '@smalti/core';
 import {
   type DefinedMachine,
   defineMachine,
@@ -66,7 +66,7 @@ class Cluster extends SimCluster<MachineCommand, MachineQuery, unknown, DefinedM
   }
 
   /** Returns the chunks that the checkpoint has added to the leader's store. */
-  async checkpoint(): Promise<PartName[]> {
+  async checkpoint(): Promise<ChunkName[]> {
     const { id, group } = await this.untilLeader();
     const before = new Set(this.store(id).data.parts.keys());
     await this.sim.complete(group.checkpoints.take());
@@ -77,8 +77,8 @@ class Cluster extends SimCluster<MachineCommand, MachineQuery, unknown, DefinedM
     );
   }
 
-  lose(id: string, chunk: PartName | undefined): void {
-    expect(this.store(id).data.parts.delete(chunk as PartName)).toBe(true);
+  lose(id: string, chunk: ChunkName | undefined): void {
+    expect(this.store(id).data.parts.delete(chunk as ChunkName)).toBe(true);
   }
 
   async total(id: string, consistency: 'weak' | 'strong' = 'strong'): Promise<unknown> {
@@ -376,10 +376,10 @@ describe('a lost chunk', () => {
   it('that no call reads is found by the check of each period', async () => {
     const { cluster, shared } = await grown(3, () => ({ paging: PAGING, fullEveryMs: 60_000 }));
     const [{ id }] = await cluster.followers();
-    const { parts } = cluster.store(id).data;
-    parts.set(shared as PartName, new Uint8Array(9));
+    const { parts: chunks } = cluster.store(id).data;
+    chunks.set(shared as ChunkName, new Uint8Array(9));
     await cluster.sim.runFor(130_000);
-    expect(parts.get(shared as PartName)?.length).toBeGreaterThan(9);
+    expect(chunks.get(shared as ChunkName)?.length).toBeGreaterThan(9);
     await cluster.expectHealthy(401);
   });
 

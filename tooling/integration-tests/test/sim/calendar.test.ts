@@ -1,6 +1,6 @@
 import { EntryKind, payloadOf } from '@smalti/core';
 import { KvMachine } from '@smalti/node-cluster';
-import { leadChangeIn } from '@smalti/raft';
+import { decodeCalendarLeadChange } from '@smalti/raft';
 import { describe, expect, it, vi } from 'vitest';
 import { KvCluster, type KvMember } from '../../src/kv-cluster.ts';
 
@@ -123,7 +123,7 @@ describe('calendar time', () => {
     const { log } = (await cluster.untilLeader()).group;
     const entries = (log && (await cluster.sim.complete(log.read(1, 1_000_000)))) ?? [];
     const ticks = entries.filter(({ kind }) => kind === EntryKind.tick);
-    const changes = ticks.flatMap((tick) => leadChangeIn(payloadOf(tick)) ?? []);
+    const changes = ticks.flatMap((tick) => decodeCalendarLeadChange(payloadOf(tick)) ?? []);
     const leads = changes.map(({ leadMs }) => leadMs);
     expect([...new Set(leads.map((ms) => Math.round(ms / HOUR_MS)))]).toEqual([1, 2, 0]);
     expect(changes.map(({ previousMs }) => previousMs)).toEqual([0, ...leads.slice(0, -1)]);

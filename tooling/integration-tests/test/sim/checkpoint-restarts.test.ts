@@ -4,7 +4,7 @@ import { logReplay } from '@smalti/log-replay';
 import { openChunks } from '@smalti/storage-chunks';
 import type { MemorySnapshotStore } from '@smalti/storage-memory';
 import { describe, expect, it } from 'vitest';
-import { partsFrom } from '../../src/parts-strategy.ts';
+import { chunksFrom } from '../../src/chunks-strategy.ts';
 import { type JoinExtras, SimCluster } from '../../src/sim-cluster.ts';
 import type { TallyMember } from '../../src/tally-cluster.ts';
 import { TallyMachine } from '../../src/tally-machine.ts';
@@ -36,7 +36,7 @@ class World extends SimCluster<string, string, number, TallyMachine> {
       checkpoints: options,
       storage,
       join,
-      sync: (id) => [partsFrom(() => other(id)), logReplay()],
+      sync: (id) => [chunksFrom(() => other(id)), logReplay()],
     });
   }
 
@@ -151,7 +151,7 @@ class DiskWorld extends World {
 
   override async boot(id: string, join = {}): Promise<TallyMember> {
     if (id !== 'n3') return super.boot(id, join);
-    const disk = this.sim.node('parts of n3');
+    const disk = this.sim.node('chunks of n3');
     const ports = this.#opened === null ? disk.ports : disk.restart();
     const owner = {
       node: toPeerId(id),
@@ -169,7 +169,7 @@ class DiskWorld extends World {
 
   override crash(id: string): void {
     super.crash(id);
-    if (id === 'n3') this.sim.node('parts of n3').crash();
+    if (id === 'n3') this.sim.node('chunks of n3').crash();
   }
 }
 
@@ -266,9 +266,9 @@ describe('a node whose checkpoint is damaged', () => {
       await world.converge();
       expect(group.status().trouble).toBeNull();
       world.check();
-      const { manifests, parts } = world.store('n3').data;
+      const { manifests, parts: chunks } = world.store('n3').data;
       expect(manifests.at(-1)).toEqual(newest);
-      expect(parts.has(newest.root)).toBe(true);
+      expect(chunks.has(newest.root)).toBe(true);
       expect(world.firstOf('n3')).toBe(before.anchor.index + 1);
       world.crash('n3');
     }

@@ -42,7 +42,7 @@ import { reset } from './reset.ts';
 import { resetInFrame } from './reset-in-frame.ts';
 import { returningLeader } from './returning-leader.ts';
 import { ring } from './ring.ts';
-import { rottenPart } from './rotten-part.ts';
+import { rottenChunk } from './rotten-chunk.ts';
 import { rottenTail } from './rotten-tail.ts';
 import { secondStart } from './second-start.ts';
 import { slowDisk } from './slow-disk.ts';
@@ -101,7 +101,7 @@ export const FAULTS: readonly Fault[] = [
   clockJump,
   clockDrift,
   liar,
-  rottenPart,
+  rottenChunk,
   flippedState,
   secondStart,
   liveCopy,
@@ -137,7 +137,7 @@ export const EXCLUSIVE_FAULTS: readonly Fault[] = [
   damagedState,
   misdirectedWrite,
   flippedState,
-  rottenPart,
+  rottenChunk,
   rottenTail,
   unreadableFile,
   removedFile,

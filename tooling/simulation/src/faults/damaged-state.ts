@@ -2,7 +2,7 @@ import { StateSection } from '@smalti/core';
 import type { Member } from '../world/member.ts';
 import type { World } from '../world/world.ts';
 import { drawTarget, type Fault, repeat, targetOf } from './fault.ts';
-import { bitsOfPart, rot } from './rotten-part.ts';
+import { bitsOfChunk, rot } from './rotten-chunk.ts';
 
 const POLL_INTERVAL_MS = 100;
 
@@ -39,7 +39,7 @@ function damage(world: World, member: Member, bit: number): boolean {
     ),
   );
   if (live === null || base.index === 0 || tops.size === 0 || !world.budget.rot(id)) return false;
-  const bits = [...tops].flatMap((top) => (top ? bitsOfPart(sim.disk, top, bit) : []));
+  const bits = [...tops].flatMap((top) => (top ? bitsOfChunk(sim.disk, top, bit) : []));
   if (!rot(member, bits)) return false;
   world.kill(member);
   world.tell(`the state of ${id} is damaged`);

@@ -1,6 +1,6 @@
 import { PAGING_POINTS, type PagingPoint } from '../world/traps.ts';
 import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
-import { bitsOfPart, rot } from './rotten-part.ts';
+import { bitsOfChunk, rot } from './rotten-chunk.ts';
 
 /** A chunk of a running node's view rots, either just before it is read, or at a place where it may stay unnoticed for a while. */
 const rottenView: Fault = {
@@ -15,17 +15,17 @@ const rottenView: Fault = {
     const { paged, live, sim, id } = member;
     if (live === null || paged?.root == null || !world.budget.rot(id)) return null;
     if (params.isRead === true) {
-      paged.beforeRead = (part) => void rot(member, bitsOfPart(sim.disk, part, 0));
+      paged.beforeRead = (chunk) => void rot(member, bitsOfChunk(sim.disk, chunk, 0));
       return () => {
         paged.beforeRead = null;
       };
     }
     // If the older checkpoint needs the chunk too, only the peers can repair it.
     const { checkpoints } = world.truth;
-    const older = new Set(checkpoints.partsOf(checkpoints.of(id)[0]?.root ?? paged.root));
-    const parts = checkpoints.partsOf(paged.root).filter((part) => older.has(part));
-    const part = parts[Math.floor(Number(params.where) * parts.length)] ?? paged.root;
-    return rot(member, bitsOfPart(sim.disk, part, 0)) ? nothing : null;
+    const older = new Set(checkpoints.chunksOf(checkpoints.of(id)[0]?.root ?? paged.root));
+    const chunks = checkpoints.chunksOf(paged.root).filter((chunk) => older.has(chunk));
+    const chunk = chunks[Math.floor(Number(params.where) * chunks.length)] ?? paged.root;
+    return rot(member, bitsOfChunk(sim.disk, chunk, 0)) ? nothing : null;
   },
 };
 

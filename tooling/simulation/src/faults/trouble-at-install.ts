@@ -1,19 +1,19 @@
-import type { PartName } from '@smalti/core';
+import type { ChunkName } from '@smalti/core';
 import type { Member } from '../world/member.ts';
 import type { World } from '../world/world.ts';
 import type { Fault } from './fault.ts';
-import { bitsOfPack, bitsOfPart, rot } from './rotten-part.ts';
+import { bitsOfChunk, bitsOfPack, rot } from './rotten-chunk.ts';
 
 /** Faults that can hit a fetched checkpoint just before it is installed. */
 const INSTALL_FAULTS = {
   /** The root chunk, or the chunks below it, must be fetched again. */
-  'its root rots': (member: Member, _: World, root: PartName) => {
-    rot(member, bitsOfPart(member.sim.disk, root, 1));
+  'its root rots': (member: Member, _: World, root: ChunkName) => {
+    rot(member, bitsOfChunk(member.sim.disk, root, 1));
   },
-  'its state rots': (member: Member, world: World, root: PartName) => {
+  'its state rots': (member: Member, world: World, root: ChunkName) => {
     const { disk } = member.sim;
     const [section] = world.truth.checkpoints.headers.get(root)?.sections ?? [];
-    rot(member, bitsOfPart(disk, section?.top ?? root, 1));
+    rot(member, bitsOfChunk(disk, section?.top ?? root, 1));
     rot(member, bitsOfPack(disk, world.random.next()));
   },
   'there is no room': (member: Member) => {
@@ -36,7 +36,7 @@ export const troubleAtInstall: Fault = {
   }),
   inject: (world, { what, times }) => {
     let left = Number(times);
-    const inject = (member: Member, root: PartName): void => {
+    const inject = (member: Member, root: ChunkName): void => {
       if (left === 0 || !world.budget.rot(member.id)) return;
       left -= 1;
       world.tell(`${member.id} is about to install a checkpoint: ${what}`);

@@ -1,4 +1,4 @@
-import type { MemberKey, PartName } from '@smalti/core';
+import type { ChunkName, MemberKey } from '@smalti/core';
 import { isMajority } from '../observe/configurations.ts';
 import { marksIn } from '../observe/marks.ts';
 import type { WatchMaker } from '../observe/watch.ts';
@@ -10,10 +10,10 @@ import type { WatchMaker } from '../observe/watch.ts';
 export const agreedByAMajority: WatchMaker = (truth) => {
   const name = 'a majority has reported each agreed root';
   /** The members that have stored each root chunk, which contains the position of its checkpoint marker entry. */
-  const reports = new Map<PartName, Set<MemberKey | null>>();
+  const reports = new Map<ChunkName, Set<MemberKey | null>>();
   /** For each pair of checkpoint marker entry and root hash, the log positions at which any node recorded that root hash as agreed. */
   const agreed = new Map<string, { readonly index: number; readonly term: number }[]>();
-  const record = (node: string, root: PartName): void => {
+  const record = (node: string, root: ChunkName): void => {
     reports.set(root, (reports.get(root) ?? new Set<MemberKey | null>()).add(truth.mirror(node).key));
   };
   return {

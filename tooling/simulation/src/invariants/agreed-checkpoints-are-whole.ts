@@ -35,15 +35,15 @@ export const agreedCheckpointsAreWhole: WatchMaker = (truth) => {
       if (truth.now < (lookedAt.get(node) ?? Number.NEGATIVE_INFINITY) + AGAIN_MS) return;
       lookedAt.set(node, truth.now);
       for (const manifest of agreedOf(node)) {
-        const missing = checkpoints.partsOf(manifest.root).find((part) => !has(part));
-        if (missing !== undefined) lacks(node, manifest, `lacks its part ${missing.slice(0, 6)}`);
+        const missing = checkpoints.chunksOf(manifest.root).find((chunk) => !has(chunk));
+        if (missing !== undefined) lacks(node, manifest, `lacks its chunk ${missing.slice(0, 6)}`);
       }
     },
     rests: (node, { read }) => {
       for (const manifest of agreedOf(node)) {
-        for (const part of checkpoints.partsOf(manifest.root)) {
-          read(part, (bytes) => {
-            if (bytes === null) lacks(node, manifest, `cannot read its part ${part.slice(0, 6)}`);
+        for (const chunk of checkpoints.chunksOf(manifest.root)) {
+          read(chunk, (bytes) => {
+            if (bytes === null) lacks(node, manifest, `cannot read its chunk ${chunk.slice(0, 6)}`);
           });
         }
       }

@@ -1,4 +1,4 @@
-import type { PartName } from '@smalti/core';
+import type { ChunkName } from '@smalti/core';
 import type { WatchMaker } from '../observe/watch.ts';
 
 /**
@@ -7,7 +7,7 @@ import type { WatchMaker } from '../observe/watch.ts';
  */
 export const rootsAreEqual: WatchMaker = (truth) => {
   const name = 'checkpoints at one index are equal';
-  const roots = new Map<number, { readonly root: PartName; readonly node: string }>();
+  const roots = new Map<number, { readonly root: ChunkName; readonly node: string }>();
   return {
     name,
     kept: (node, { anchor, root, agreed }) => {

@@ -23,10 +23,10 @@ export const LIMITS: Limits = {
   'core/open-session': [{ name: 'MIN_SWEEP_REPLIES', values: [1, 4] }],
   'core/item-source': [{ name: 'MAX_BATCH_ITEMS', values: [1, 8] }],
   'core/walk': [
-    { name: 'MAX_BATCH_PARTS', values: [1, 4] },
+    { name: 'MAX_BATCH_CHUNKS', values: [1, 4] },
     { name: 'GROUP_BYTES', values: [64, 2_048] },
   ],
-  'core/reach': [{ name: 'MAX_BATCH_PARTS', values: [1, 4] }],
+  'core/reach': [{ name: 'MAX_BATCH_CHUNKS', values: [1, 4] }],
   'core/dial': [{ name: 'RECHECK_ADDRESS_MS', values: [1_000, 5_000] }],
   'core/link-session': [{ name: 'MAX_WAITING_FOR_PONG', values: [256, 4_096] }],
 
@@ -105,7 +105,7 @@ export const LIMITS: Limits = {
   'raft/agreement': [{ name: 'RETRY_DELAY_MS', values: [5, 500] }],
   'raft/installer': [{ name: 'LEASE_MS', values: [2_000, 10_000] }],
   'raft/kept-checkpoints': [{ name: 'RETRY_DELAY_MS', values: [100, 1_000] }],
-  'raft/incoming-parts': [{ name: 'HELD_BYTES', values: [1_000, 100_000] }],
+  'raft/incoming-chunks': [{ name: 'HELD_BYTES', values: [1_000, 100_000] }],
   'raft/cutting': [
     { name: 'BATCH_BYTES', values: [1_000, 16_000] },
     { name: 'STEP_BYTES', values: [64, 512] },
@@ -138,13 +138,13 @@ export const LIMITS: Limits = {
     { name: 'MAX_OPEN', values: [1, 4] },
   ],
 
-  'snapshot-sync/part-server': [
+  'snapshot-sync/chunk-server': [
     { name: 'MAX_QUEUED', values: [2, 4] },
     { name: 'MAX_OPEN', values: [1, 4] },
     { name: 'MAX_READS', values: [1, 16] },
     { name: 'READS_EACH', values: [1, 16] },
   ],
-  'snapshot-sync/part-fetcher': [{ name: 'MIN_BATCH_PARTS', values: [1, 4] }],
+  'snapshot-sync/chunk-fetcher': [{ name: 'MIN_BATCH_CHUNKS', values: [1, 4] }],
   'snapshot-sync/session': [{ name: 'MAX_REFUSALS', values: [1, 2] }],
   'snapshot-sync/moves': [{ name: 'MAX_FUTILE_MOVES', values: [1, 2] }],
   'snapshot-sync/lease-keeper': [{ name: 'RENEW_EVERY_MS', values: [100, 1_000] }],
@@ -154,14 +154,14 @@ export const LIMITS: Limits = {
     // peer.
     { name: 'MAX_OFFERED', values: [3, 4] },
   ],
-  'snapshot-sync/missing-parts': [
+  'snapshot-sync/missing-chunks': [
     { name: 'MAX_LOCAL_READS', values: [1, 4] },
     { name: 'PUT_BYTES', values: [1_000, 16_000] },
     { name: 'MAX_REPAIRS', values: [1, 4] },
     { name: 'LEASE_MS', values: [8_000, 30_000] },
     { name: 'MAX_ROOTS', values: [1, 2] },
   ],
-  'snapshot-sync/whole-parts': [{ name: 'MAX_BATCH_PARTS', values: [1, 4] }],
+  'snapshot-sync/whole-chunks': [{ name: 'MAX_BATCH_CHUNKS', values: [1, 4] }],
 
   'storage-chunks/collector': [
     { name: 'MAX_ROWS_PER_TURN', values: [1, 32] },
@@ -172,7 +172,7 @@ export const LIMITS: Limits = {
   'storage-chunks/environment': [{ name: 'TURN_MS', values: [AT_ONCE] }],
   'storage-chunks/tree-marker': [{ name: 'MAX_CHUNKS_PER_TURN', values: [1, 32] }],
   'storage-chunks/journal': [{ name: 'TURN_BYTES', values: [1_000, 16_000] }],
-  'storage-chunks/part-reads': [
+  'storage-chunks/chunk-reads': [
     { name: 'MAX_GAP', values: [0, 1_024] },
     { name: 'MAX_RUN', values: [4_096, 32_768] },
   ],

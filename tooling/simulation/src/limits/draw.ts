@@ -98,8 +98,8 @@ export function drawBounds(
         collectBytesPerSecond: [64 * KIB, 1024 * KIB],
       }),
     },
-    parts: {
-      ...some<Bounds['parts']>({
+    snapshots: {
+      ...some<Bounds['snapshots']>({
         ...served,
         servedBytesPerSecond: [64 * KIB, 1024 * KIB],
         leaseMs: [1_000, 4_000],

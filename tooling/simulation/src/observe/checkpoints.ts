@@ -1,9 +1,9 @@
 import {
   type CheckpointRoot,
+  type ChunkName,
   type Cursor,
   decodeRoot,
   type Manifest,
-  type PartName,
   reach,
   sameCursor,
 } from '@smalti/core';
@@ -13,11 +13,11 @@ import type { Place } from './skips.ts';
 /** Tracks the checkpoints in every node's store, and which of them are expected to diverge. */
 export class Checkpoints {
   /** The checkpoint root hashes of states with a flipped bit. */
-  readonly odd = new Set<PartName>();
+  readonly odd = new Set<ChunkName>();
   /** The checkpoint root hashes of states that include a command which other nodes may skip. Each maps to that command's entry. */
-  readonly doubtful = new Map<PartName, Place>();
+  readonly doubtful = new Map<ChunkName, Place>();
   /** The header of every checkpoint whose root chunk any store has received, by root hash. */
-  readonly headers = new Map<PartName, CheckpointRoot>();
+  readonly headers = new Map<ChunkName, CheckpointRoot>();
   /** The nodes whose checkpoints a fault has corrupted. */
   readonly rotten = new Set<string>();
   /**
@@ -42,8 +42,8 @@ export class Checkpoints {
   readonly #hiding = new Set<string>();
   readonly #of = new Map<string, Manifest[]>();
   /** Every chunk that any store has received, and the chunks reachable from each root. */
-  readonly #bytes = new Map<PartName, Uint8Array>();
-  readonly #reached = new Map<PartName, readonly PartName[]>();
+  readonly #bytes = new Map<ChunkName, Uint8Array>();
+  readonly #reached = new Map<ChunkName, readonly ChunkName[]>();
   readonly #heldBy: (node: string) => Place | null;
   /** For each node, the index after which its state is corrupt. */
   readonly #flips = new Map<string, number>();
@@ -114,7 +114,7 @@ export class Checkpoints {
   }
 
   /** Records that a store received a chunk. */
-  putting(name: PartName, bytes: Uint8Array): void {
+  putting(name: ChunkName, bytes: Uint8Array): void {
     if (this.#bytes.has(name)) return;
     this.#bytes.set(name, bytes.slice());
     try {
@@ -125,15 +125,15 @@ export class Checkpoints {
   }
 
   /** Returns a chunk that any store has received, or null. */
-  bytesOf(name: PartName): Uint8Array | null {
+  bytesOf(name: ChunkName): Uint8Array | null {
     return this.#bytes.get(name) ?? null;
   }
 
   /** Returns all chunks of the checkpoint with this root. */
-  partsOf(root: PartName): readonly PartName[] {
+  chunksOf(root: ChunkName): readonly ChunkName[] {
     const known = this.#reached.get(root);
     if (known !== undefined) return known;
-    const names = new Set<PartName>();
+    const names = new Set<ChunkName>();
     const search = reach(root, nodeHasher, (name) => names.has(name));
     for (let step = search.next(); !step.done; ) {
       const { value } = step;

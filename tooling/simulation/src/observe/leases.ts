@@ -1,11 +1,11 @@
-import type { Cursor, PartName } from '@smalti/core';
+import type { ChunkName, Cursor } from '@smalti/core';
 
 /** A checkpoint, and the log after it, that a node retains for a peer's sync session. */
 export interface Lease {
   readonly peer: string;
   readonly nonce: number;
   readonly at: Cursor;
-  readonly root: PartName;
+  readonly root: ChunkName;
   readonly until: number;
   /** True if the lease is guaranteed regardless of other leases. Nodes may have little capacity for leases. */
   readonly promised: boolean;

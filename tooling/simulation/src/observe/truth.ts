@@ -1,4 +1,5 @@
 import {
+  type ChunkName,
   type Configuration,
   type Cursor,
   type Entry,
@@ -8,7 +9,6 @@ import {
   type Manifest,
   type MemberKey,
   memberId,
-  type PartName,
 } from '@smalti/core';
 import type { GroupStatus } from '@smalti/raft';
 import type { AppliedAt, KvCommand, KvResult } from '../world/kv-machine.ts';
@@ -225,7 +225,7 @@ export class Truth {
     for (const hook of this.#hooks.kept) hook(node, manifest);
   }
 
-  pins(node: string, root: PartName): void {
+  pins(node: string, root: ChunkName): void {
     for (const hook of this.#hooks.pinned) hook(node, root);
   }
 
@@ -389,11 +389,11 @@ export class Truth {
 
   /** Snapshot sync's default lease is one minute. If the run limits the total size or duration of leases, they are not guaranteed. */
   get #leaseTerms(): LeaseTerms {
-    const { leaseMs = 60_000, maxLeaseMs, leasedBytes } = this.bounds.parts;
+    const { leaseMs = 60_000, maxLeaseMs, leasedBytes } = this.bounds.snapshots;
     return { leaseMs, promised: maxLeaseMs === undefined && leasedBytes === undefined };
   }
 
-  looked(node: string, has: (part: PartName) => boolean): void {
+  looked(node: string, has: (chunk: ChunkName) => boolean): void {
     for (const hook of this.#hooks.looked) hook(node, has);
   }
 

@@ -1,4 +1,4 @@
-import type { Cursor, Lane, LogWrite, Manifest, MemberKey, PartName } from '@smalti/core';
+import type { ChunkName, Cursor, Lane, LogWrite, Manifest, MemberKey } from '@smalti/core';
 import type { GroupStatus } from '@smalti/raft';
 import type { GroupMessage } from '@smalti/wire';
 import type { AppliedAt, KvCommand, KvResult } from '../world/kv-machine.ts';
@@ -46,7 +46,7 @@ export interface SettledNode {
   /** The number of unreleased leases in the node's checkpoint store. */
   readonly leases: number;
   /** Reads a checkpoint chunk. The result is null if it is missing or corrupt. */
-  read(part: PartName, done: (bytes: Uint8Array | null) => void): void;
+  read(chunk: ChunkName, done: (bytes: Uint8Array | null) => void): void;
 }
 
 /** The response that a client received. */
@@ -79,13 +79,13 @@ export interface Watch {
   /** A checkpoint was durably committed. `truth.checkpoints` already includes it. */
   kept?(node: string, manifest: Manifest): void;
   /** A checkpoint in the node's store was leased. It may have no manifest. */
-  pinned?(node: string, root: PartName): void;
+  pinned?(node: string, root: ChunkName): void;
   /** A checkpoint is about to be dropped. */
   dropping?(node: string, anchor: Cursor): void;
   /** A state machine's state was restored from a checkpoint, or from the empty view if `isInitial` is true. */
   restored?(node: string, values: Iterable<[string, string]>, trail: Trail, isInitial: boolean): void;
   /** Called periodically for each running node. @param has returns whether its store has a chunk. */
-  looked?(node: string, has: (part: PartName) => boolean): void;
+  looked?(node: string, has: (chunk: ChunkName) => boolean): void;
   /** Called periodically with a running node's status. @param ready null if its readiness is not tracked. */
   stands?(node: string, status: GroupStatus, sound: HealthySince, ready: boolean | null): void;
   /** A node whose readiness is tracked has just come online. */

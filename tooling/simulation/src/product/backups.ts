@@ -17,7 +17,7 @@ import {
   toPeerId,
 } from '@smalti/core';
 import { nodeHasher as hasher, inlineCompressor } from '@smalti/platform-node';
-import { appendArchived, foundFrom, goOnFrom } from '@smalti/raft';
+import { appendArchived, bootstrapFromCheckpoint, continueFromCheckpoint } from '@smalti/raft';
 import type { TestNode } from 'smalti/internal';
 import { describe } from './app.ts';
 import type { Cluster } from './cluster.ts';
@@ -100,7 +100,7 @@ export async function restore(world: World, point: RestorePoint, node: TestNode)
     group: root.group,
     member: { id: toPeerId(node.id), incarnation, address: node.id, preference: 'normal' },
   } as const;
-  const checkpoint = (hasEntries ? goOnFrom : foundFrom)(root, founder, hasher);
+  const checkpoint = (hasEntries ? continueFromCheckpoint : bootstrapFromCheckpoint)(root, founder, hasher);
   await download.restore({ store: checkpoints, checkpoint });
   const opened = await called<GroupLog>((done) => log.openGroup(root.group, done));
   await called((done) =>

@@ -1,4 +1,4 @@
-import { WakefulClock } from '@smalti/client/internal';
+import { SleepAwareClock } from '@smalti/client/internal';
 import type { ClientSessionId, Clock, Timer } from '@smalti/core';
 import type { Member, MemberSettings } from '@smalti/node';
 import type { GroupStatus } from '@smalti/raft';
@@ -400,7 +400,7 @@ export class Cluster {
 
   /** Returns the real clock of a client, on a host whose monotonic clock stands still while it is paused. */
   #clockOf({ id }: TestClient, clock: Clock): Clock {
-    return new WakefulClock({
+    return new SleepAwareClock({
       Date: { now: clock.now },
       performance: { now: () => clock.now() - this.#sleptMs(id) },
       // A real timer never fires at the instant at which it is set.

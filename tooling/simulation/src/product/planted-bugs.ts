@@ -605,7 +605,7 @@ export const BUGS: readonly Bug[] = [
       marks: { 'holds-log': 'null', 'fork-is-useless': 'false' },
       also: [
         { file: 'packages/raft/src/engine/engine.ts', find: ' || isPast(core, input.position)', replace: '' },
-        { file: 'packages/keyspace/src/machine/machine.ts', find: 'return MISPLACED;', replace: ';' },
+        { file: 'packages/keyspace/src/machine/machine.ts', find: 'return MISPLACED_EFFECTS;', replace: ';' },
       ],
     },
   }),

@@ -276,7 +276,7 @@ class Run {
       const { checkpoints, id } = member;
       const forgotten = member.paged?.forgotten;
       if (checkpoints !== null)
-        this.#world.truth.looked(id, (part) => checkpoints.has(part) || forgotten?.has(part) === true);
+        this.#world.truth.looked(id, (chunk) => checkpoints.has(chunk) || forgotten?.has(chunk) === true);
       // A single failed read must not need a restart.
       const needsRestart = forgotten?.size && status.trouble?.includes('in case the read error has passed');
       // These steps come last, because they may restart the node.
@@ -372,10 +372,10 @@ class Run {
     let open = 0;
     for (const { id, live, checkpoints, paged } of this.#expected) {
       if (live === null) continue;
-      const read: SettledNode['read'] = (part, done) => {
-        if (paged?.forgotten.has(part)) return;
+      const read: SettledNode['read'] = (chunk, done) => {
+        if (paged?.forgotten.has(chunk)) return;
         open += 1;
-        checkpoints?.get(part, (_, bytes) => {
+        checkpoints?.get(chunk, (_, bytes) => {
           open -= 1;
           done(bytes);
         });
@@ -383,7 +383,7 @@ class Run {
       const leases = (checkpoints?.leases ?? 0) - (paged === null ? 0 : (checkpoints?.endlessLeases ?? 0));
       truth.rests(id, { status: live.status(), leases, read });
     }
-    await this.#until('every part is read', READY_MS, () => open === 0);
+    await this.#until('every chunk is read', READY_MS, () => open === 0);
   }
 
   /** Waits for the repair of any damage that the last reads have found, and until each paged node holds only its view. */

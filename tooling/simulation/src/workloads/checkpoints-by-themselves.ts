@@ -2,8 +2,9 @@ import {
   type CheckpointFormat,
   type CheckpointHeader,
   type CheckpointOutcome,
+  type ChunkName,
   cursor,
-  DamagedPart,
+  DamagedChunk,
   DecodeError,
   decodeFormat,
   decodeMarker,
@@ -15,7 +16,6 @@ import {
   encodeRoot,
   InvariantError,
   itemSource,
-  type PartName,
   type SnapshotItem,
   textCodec,
   toClusterId,
@@ -107,12 +107,12 @@ function keep(random: SimRandom): void {
  * Returns a function that tests whether a chunk was in the store at the time of this call. The store holds only complete checkpoints, so
  * each chunk's subtree is present too.
  */
-function whatIsBelow(shelf: ChunkStore): (name: PartName) => boolean {
+function whatIsBelow(shelf: ChunkStore): (name: ChunkName) => boolean {
   const names = new Set(shelf.names);
   return (name) => names.has(name);
 }
 
-function cutInto(shelf: ChunkStore, header: CheckpointHeader, sections: Sections, bytes?: number): PartName {
+function cutInto(shelf: ChunkStore, header: CheckpointHeader, sections: Sections, bytes?: number): ChunkName {
   const sources = new Map([...sections].map(([name, items]) => [name, itemSource(items)]));
   return shelf.cut(header, sources, bytes).name;
 }
@@ -137,12 +137,12 @@ function refuseCounterfeit(random: SimRandom): void {
   const shelf = new ChunkStore(nodeHasher);
   const make = COUNTERFEITS[what] as (typeof COUNTERFEITS)[string];
   const { root, wrong, looksRight } = counterfeit(make, headerOf(random), shelf);
-  const blamed = (work: () => unknown): PartName | null => {
+  const blamed = (work: () => unknown): ChunkName | null => {
     try {
       work();
       return null;
     } catch (error) {
-      if (error instanceof DamagedPart) return error.part;
+      if (error instanceof DamagedChunk) return error.part;
       throw error;
     }
   };

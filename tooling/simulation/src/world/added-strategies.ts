@@ -1,4 +1,4 @@
-import { behind } from '@smalti/core';
+import { prependHeader } from '@smalti/core';
 import { type LogReplayOptions, logReplay } from '@smalti/log-replay';
 import type { AnyStateSync } from '@smalti/raft';
 
@@ -27,7 +27,7 @@ export function addedStrategy(
     messages(version) {
       const codec = replay.messages(version);
       return {
-        encode: (message) => behind(Uint8Array.of(tag), codec.encode(message)),
+        encode: (message) => prependHeader(Uint8Array.of(tag), codec.encode(message)),
         decode(bytes) {
           const sender = ADDED_STRATEGIES[bytes[0] ?? tag];
           if (sender !== undefined && sender !== signature) onForeign(sender);

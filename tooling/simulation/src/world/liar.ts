@@ -1,10 +1,10 @@
 import {
   type AnyStateMachine,
+  type ChunkName,
   type Cursor,
   type Entry,
   type Framer,
   joinFrames,
-  type PartName,
   type PeerId,
   payloadOf,
   readFrames,
@@ -13,15 +13,15 @@ import {
   type Term,
 } from '@smalti/core';
 import type { EntryRun, LogReplayMessage } from '@smalti/log-replay';
+import { type ChunksAnswer, chunkLies } from './chunk-lies.ts';
 import { Guest } from './guest.ts';
-import { type PartsAnswer, partLies } from './part-lies.ts';
 
 /** A message of any sync strategy. The listed fields are those that the simulator reads from checkpoint lease messages. */
 export interface ObservedMessage {
   readonly type?: string;
   readonly nonce?: number;
   readonly at?: Cursor;
-  readonly root?: PartName;
+  readonly root?: ChunkName;
   readonly release?: boolean;
 }
 
@@ -35,7 +35,7 @@ interface Offer {
 /** The sync messages that this file can falsify: those that carry log entries, checkpoint chunks, or the entries that accompany chunks. */
 type SyncMessage =
   | LogReplayMessage
-  | PartsAnswer
+  | ChunksAnswer
   | Offer
   | { readonly type: 'entries'; readonly message: LogReplayMessage };
 
@@ -88,7 +88,7 @@ export class Liar {
   framer: Framer | null = null;
   readonly guest = new Guest();
   #earlierRuns: EntryRun[] = [];
-  #earlierParts: PartsAnswer[] = [];
+  #earlierChunks: ChunksAnswer[] = [];
 
   /** Wraps a sync strategy so that its provider can send false responses. */
   of<Machine extends AnyStateMachine, Message>(
@@ -189,9 +189,9 @@ export class Liar {
       return lie && this.#tamper(lie, message, earlier);
     }
     if (message.type === 'parts') {
-      const earlier = this.#earlierParts;
-      this.#earlierParts = [...earlier.slice(-3), message];
-      return lie && partLies(lie, message, earlier);
+      const earlier = this.#earlierChunks;
+      this.#earlierChunks = [...earlier.slice(-3), message];
+      return lie && chunkLies(lie, message, earlier);
     }
     return null;
   }

@@ -1,5 +1,6 @@
 import {
   type CheckpointRoot,
+  type ChunkName,
   type Cursor,
   cursor,
   EntryKind,
@@ -8,9 +9,8 @@ import {
   Framer,
   type GroupLog,
   type Manifest,
-  nameOfPart,
+  nameOfChunk,
   openRoot,
-  type PartName,
   type SmaltiError,
   type SnapshotItem,
   StateSection,
@@ -23,13 +23,13 @@ import {
   toTerm,
 } from '@smalti/core';
 import { nodeHasher } from '@smalti/platform-node';
-import { foundFrom } from '@smalti/raft';
+import { bootstrapFromCheckpoint } from '@smalti/raft';
 import type { SimRandom } from '@smalti/simulator';
 import { type CopiedStores, FORGED } from './directory-copy.ts';
 import { KvSnapshot, noValues } from './kv-snapshot.ts';
 import { settled } from './side-process.ts';
 
-type Parts = Map<PartName, Uint8Array>;
+type Chunks = Map<ChunkName, Uint8Array>;
 
 /** A checkpoint that was placed in a directory where it does not belong. */
 interface MixedUp {
@@ -39,7 +39,7 @@ interface MixedUp {
    */
   readonly code: SmaltiError['code'] | null;
   /** Builds the replacement root and adds its new chunks. */
-  readonly instead: (own: CheckpointRoot, parts: Parts) => CheckpointRoot;
+  readonly instead: (own: CheckpointRoot, chunks: Chunks) => CheckpointRoot;
   /**
    * Returns the log position to write into the misplaced checkpoint, or null if this log has no such position. Default: the position of
    * the node's own checkpoint.
@@ -62,11 +62,11 @@ function afterLog({ last, hardState }: GroupLog): Cursor {
 /** Returns the same checkpoint with different items in one section. */
 function withItems(
   own: CheckpointRoot,
-  parts: Parts,
+  chunks: Chunks,
   name: string,
   items: readonly SnapshotItem[],
 ): CheckpointRoot {
-  const builder = new TreeBuilder(own.format, nodeHasher, (part) => parts.set(part.name, part.bytes));
+  const builder = new TreeBuilder(own.format, nodeHasher, (chunk) => chunks.set(chunk.name, chunk.bytes));
   for (const item of items) for (const _ of builder.add(item));
   const others = own.sections.filter((section) => section.name !== name);
   const sections = [...others, { name, ...builder.finish() }].sort((a, b) => (a.name < b.name ? -1 : 1));
@@ -74,23 +74,23 @@ function withItems(
 }
 
 /** Builds a state that the group never agreed on. */
-function forged(own: CheckpointRoot, parts: Parts): CheckpointRoot {
+function forged(own: CheckpointRoot, chunks: Chunks): CheckpointRoot {
   const values = noValues();
   values.set(FORGED, FORGED);
   const state = new KvSnapshot(values, { last: 1, sum: 1 });
-  return withItems(own, parts, StateSection.machine, state.items(0, state.length));
+  return withItems(own, chunks, StateSection.machine, state.items(0, state.length));
 }
 
 /** Builds the checkpoint of another cluster that was bootstrapped from the same state. */
-function rebootstrapped(own: CheckpointRoot, parts: Parts): CheckpointRoot {
+function rebootstrapped(own: CheckpointRoot, chunks: Chunks): CheckpointRoot {
   const member = { id: toPeerId('n9'), incarnation: toIncarnation('9'.repeat(32)), address: 'n9' } as const;
   const founder = {
     cluster: toClusterId('9'.repeat(32)),
     group: own.group,
     member: { ...member, preference: 'normal' },
   } as const;
-  const { manifest, parts: others } = foundFrom(own, founder, nodeHasher);
-  for (const [name, bytes] of others) parts.set(name, bytes);
+  const { manifest, parts: others } = bootstrapFromCheckpoint(own, founder, nodeHasher);
+  for (const [name, bytes] of others) chunks.set(name, bytes);
   // Pretend that the other cluster's log has reached the same position.
   return { ...openRoot(manifest.root, others.get(manifest.root) ?? ONLY, nodeHasher), anchor: own.anchor };
 }
@@ -104,33 +104,35 @@ function emptyFrame({ cluster, time }: CheckpointRoot): Uint8Array {
 export const MIXED_UP: Readonly<Record<string, MixedUp>> = {
   'of another place': {
     code: null,
-    instead: (own, parts) => {
+    instead: (own, chunks) => {
       const { index, term } = own.anchor;
-      return { ...forged(own, parts), anchor: cursor(term, index + 1) };
+      return { ...forged(own, chunks), anchor: cursor(term, index + 1) };
     },
   },
   'that another cluster was born with': {
     code: null,
-    instead: (own, parts) => {
+    instead: (own, chunks) => {
       const { configuration } = rebootstrapped(own, new Map());
-      return withItems(forged(own, parts), parts, StateSection.birth, [{ key: ONLY, value: configuration }]);
+      return withItems(forged(own, chunks), chunks, StateSection.birth, [
+        { key: ONLY, value: configuration },
+      ]);
     },
   },
   'that was never born': {
     code: null,
-    instead: (own, parts) =>
-      withItems(forged(own, parts), parts, StateSection.birth, [
+    instead: (own, chunks) =>
+      withItems(forged(own, chunks), chunks, StateSection.birth, [
         { key: ONLY, value: textCodec.encode('no') },
       ]),
   },
   'without members': {
     code: null,
-    instead: (own, parts) => ({ ...forged(own, parts), configuration: emptyFrame(own) }),
+    instead: (own, chunks) => ({ ...forged(own, chunks), configuration: emptyFrame(own) }),
   },
   'without client sessions': {
     code: null,
-    instead: (own, parts) => {
-      const { sections, ...rest } = forged(own, parts);
+    instead: (own, chunks) => {
+      const { sections, ...rest } = forged(own, chunks);
       return { ...rest, sections: sections.filter(({ name }) => name !== StateSection.sessions) };
     },
   },
@@ -142,7 +144,7 @@ export const MIXED_UP: Readonly<Record<string, MixedUp>> = {
   'that was just fetched': { code: null, place: afterLog, instead: (own) => own },
   'with a section of a later release': {
     code: 'STORAGE_VERSION',
-    instead: (own, parts) => withItems(own, parts, 'wishes', [{ key: ONLY, value: ONLY }]),
+    instead: (own, chunks) => withItems(own, chunks, 'wishes', [{ key: ONLY, value: ONLY }]),
   },
   'of a later version of the machine': {
     code: 'STORAGE_VERSION',
@@ -158,8 +160,10 @@ export const MIXED_UP: Readonly<Record<string, MixedUp>> = {
   },
   'that the machine refuses': {
     code: 'MACHINE_FAILED',
-    instead: (own, parts) =>
-      withItems(own, parts, StateSection.machine, [{ key: Uint8Array.of(1), value: textCodec.encode('no') }]),
+    instead: (own, chunks) =>
+      withItems(own, chunks, StateSection.machine, [
+        { key: Uint8Array.of(1), value: textCodec.encode('no') },
+      ]),
   },
   'of another cluster': { code: 'STORAGE_FOREIGN', instead: rebootstrapped },
   'of another cluster that the log does not go on from': {
@@ -183,15 +187,15 @@ export async function mixUp(
   const anchor = place === undefined ? newest?.anchor : place(log);
   if (newest === undefined || anchor == null) return false;
   const bytes = await settled<Uint8Array | null>((done) => checkpoints.get(newest.root, done));
-  const parts: Parts = new Map();
-  const root = instead({ ...openRoot(newest.root, bytes ?? ONLY, nodeHasher), anchor }, parts);
-  const part = encodeRoot(root);
-  const name = nameOfPart(part, nodeHasher);
-  parts.set(name, part);
-  const all = root.sections.reduce((sum, section) => sum + section.bytes, part.length);
+  const chunks: Chunks = new Map();
+  const root = instead({ ...openRoot(newest.root, bytes ?? ONLY, nodeHasher), anchor }, chunks);
+  const chunk = encodeRoot(root);
+  const name = nameOfChunk(chunk, nodeHasher);
+  chunks.set(name, chunk);
+  const all = root.sections.reduce((sum, section) => sum + section.bytes, chunk.length);
   const manifest: Manifest = { anchor, root: name, format: root.format.version, bytes: all, agreed: true };
   const lease = checkpoints.lease(null, Number.POSITIVE_INFINITY);
-  await settled((done) => checkpoints.put(parts, done));
+  await settled((done) => checkpoints.put(chunks, done));
   await settled((done) => checkpoints.commit(manifest, done));
   lease.release();
   // Sometimes leave the other checkpoints in place, so that the node can start from one of them.

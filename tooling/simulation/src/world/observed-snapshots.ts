@@ -35,9 +35,9 @@ export function observedSnapshots(
     has: (name) => store.has(name),
     get: (name, done) => store.get(name, done),
     ...(store.getNow === undefined ? {} : { getNow: store.getNow.bind(store) }),
-    put: (parts, done) => {
-      for (const [name, bytes] of parts) truth.checkpoints.putting(name, bytes);
-      store.put(parts, done);
+    put: (chunks, done) => {
+      for (const [name, bytes] of chunks) truth.checkpoints.putting(name, bytes);
+      store.put(chunks, done);
     },
     commit: (manifest, done) => {
       // If the store does not already have a checkpoint at this index, an agreed checkpoint came from a peer, so this commit is an

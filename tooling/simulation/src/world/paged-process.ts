@@ -1,4 +1,4 @@
-import type { CheckpointView, PartName, SnapshotStore } from '@smalti/core';
+import type { CheckpointView, ChunkName, SnapshotStore } from '@smalti/core';
 import type { GroupStatus, PagingOptions } from '@smalti/raft';
 import { SimRandom } from '@smalti/simulator';
 import type { Member } from './member.ts';
@@ -24,16 +24,16 @@ export class PagedProcess implements PagedHooks {
   readonly store: SnapshotStore;
   failedReads = 0;
   /** The root of the view that the machine received last. */
-  root: PartName | null = null;
+  root: ChunkName | null = null;
   /** Called once, just before a view next reads a chunk that the store has. */
-  beforeRead: ((part: PartName) => void) | null = null;
+  beforeRead: ((chunk: ChunkName) => void) | null = null;
   /**
    * The status when damage was found, until pending promises have settled. A listener that receives an earlier event late needs it,
    * because the repair sets the applied index back.
    */
   beforeRepair: GroupStatus | null = null;
   /** The intact chunks that the store has forgotten because of {@link failReads}, until a repair has brought them back. */
-  readonly forgotten = new Set<PartName>();
+  readonly forgotten = new Set<ChunkName>();
   readonly #world: World;
   readonly #member: Member;
   readonly #alive: () => boolean;
@@ -88,9 +88,9 @@ export class PagedProcess implements PagedHooks {
 
   /** Makes the disk fail this many reads, all of them of a view. */
   failReads(times: number): void {
-    this.beforeRead = (part) => {
+    this.beforeRead = (chunk) => {
       this.#member.sim.disk.fail({ kind: 'read', times: Math.min(times, READ_ATTEMPTS) });
-      if (times >= READ_ATTEMPTS) this.forgotten.add(part);
+      if (times >= READ_ATTEMPTS) this.forgotten.add(chunk);
       if (times > READ_ATTEMPTS) this.failReads(times - READ_ATTEMPTS);
     };
   }
@@ -150,7 +150,7 @@ export class PagedProcess implements PagedHooks {
       this.#world.starting -= 1;
       this.beforeRepair = null;
     });
-    const isInjected = [...this.forgotten].some((part) => message.includes(part));
+    const isInjected = [...this.forgotten].some((chunk) => message.includes(chunk));
     if (!isInjected && !truth.checkpoints.rotten.has(id) && !truth.mirror(id).damaged)
       this.#violate('a view keeps its chunks', `has a sound disk, but reports: ${message}`);
   }
@@ -159,7 +159,7 @@ export class PagedProcess implements PagedHooks {
   restored(): void {
     if (!this.#isDamaged) return;
     this.#isDamaged = false;
-    for (const part of this.forgotten) if (this.store.has(part)) this.forgotten.delete(part);
+    for (const chunk of this.forgotten) if (this.store.has(chunk)) this.forgotten.delete(chunk);
     const isFetched = this.#world.truth.checkpoints.isInstalling(this.#member.id);
     this.#world.count(isFetched ? 'repair from peers' : 'local repair');
     // The replay is too short for the clients' reads to hit it often. The machine checks at which index it is queried.
@@ -176,14 +176,14 @@ export class PagedProcess implements PagedHooks {
       has: (name) => store.has(name),
       get: (name, done) => store.get(name, done),
       getNow: (name) => this.#getNow(store, name),
-      put: (parts, done) => {
+      put: (chunks, done) => {
         const point = this.#pointOfPut();
         this.#pendingPuts += 1;
-        store.put(parts, (error) => {
+        store.put(chunks, (error) => {
           this.#pendingPuts -= 1;
           // A replay writes a chunk again only after the local repair has ended.
           if (error === null && !this.#isDamaged)
-            for (const part of parts.keys()) this.forgotten.delete(part);
+            for (const chunk of chunks.keys()) this.forgotten.delete(chunk);
           if (point !== null) this.#reach(point);
           if (this.#alive()) done(error);
         });
@@ -203,7 +203,7 @@ export class PagedProcess implements PagedHooks {
     return status === undefined || status.sync?.session != null ? null : 'during a private cut';
   }
 
-  #getNow(store: SnapshotStore, name: PartName): Uint8Array | null {
+  #getNow(store: SnapshotStore, name: ChunkName): Uint8Array | null {
     if (this.#isInspecting) return this.#world.truth.checkpoints.bytesOf(name);
     const { beforeRead } = this;
     if (beforeRead !== null && store.has(name)) {

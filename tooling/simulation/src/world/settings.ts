@@ -20,7 +20,7 @@ export interface Bounds {
   /** The options of the checkpoint stores. */
   readonly chunks: ChunksOptions;
   /** The options of snapshot sync. */
-  readonly parts: SnapshotSyncOptions;
+  readonly snapshots: SnapshotSyncOptions;
   /** The options of log replay. */
   readonly entries: LogReplayOptions;
 }
@@ -31,7 +31,7 @@ export const BOUNDS: Bounds = {
   segmentBytes: 64 * 1024,
   group: { maxInflightBytes: 64 * 1024, maxUncommitted: 200 },
   chunks: {},
-  parts: {},
+  snapshots: {},
   entries: {},
 };
 

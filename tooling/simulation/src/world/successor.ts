@@ -1,6 +1,6 @@
 import { toClusterId, toHex } from '@smalti/core';
 import { nodeHasher } from '@smalti/platform-node';
-import { type Founder, findRemains, foundFromRemains } from '@smalti/raft';
+import { bootstrapFromSurvivor, type Founder, inspectSurvivor } from '@smalti/raft';
 import type { SimDisk } from '@smalti/simulator';
 import type { Member } from './member.ts';
 import { SideProcess, settled } from './side-process.ts';
@@ -32,8 +32,8 @@ export async function succeed(world: World, survivor: Member): Promise<readonly 
     group: to.stores.group,
     member: { id: node, incarnation, address: name, preference: 'normal' },
   };
-  const remains = await findRemains(from, nodeHasher);
-  await foundFromRemains(from, remains, founder, to, nodeHasher);
+  const remains = await inspectSurvivor(from, nodeHasher);
+  await bootstrapFromSurvivor(from, remains, founder, to, nodeHasher);
   await settled((done) => to.log.close(done));
 
   const transport = world.hub.transport(name, to.ports);

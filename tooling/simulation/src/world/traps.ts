@@ -1,4 +1,4 @@
-import type { PartName } from '@smalti/core';
+import type { ChunkName } from '@smalti/core';
 import type { DiskStage } from '@smalti/simulator';
 import type { Member } from './member.ts';
 import type { World } from './world.ts';
@@ -49,7 +49,7 @@ export class Traps {
   readonly #ofPaging = new Map<PagingPoint, { readonly ending: Ending; onTriggered(member: Member): void }>();
   #listening = false;
   /** Called with the root hash when a node has fetched a checkpoint and is about to install it. */
-  readonly fetchers = new Set<(member: Member, root: PartName) => void>();
+  readonly fetchers = new Set<(member: Member, root: ChunkName) => void>();
 
   constructor(world: World) {
     this.#world = world;
@@ -84,7 +84,7 @@ export class Traps {
   }
 
   /** Called when all chunks of a checkpoint have been fetched, just before they are verified. */
-  fetched(node: string, root: PartName): void {
+  fetched(node: string, root: ChunkName): void {
     for (const reported of [...this.fetchers]) reported(this.#world.member(node), root);
   }
 

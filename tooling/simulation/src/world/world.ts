@@ -411,12 +411,12 @@ export class World {
   #waysOf(liar: Liar, member: Member | null): readonly SyncStrategy[] {
     const { checkpoints, plugins } = this.settings;
     const options = this.#sessionOptions;
-    const { parts, entries } = this.truth.bounds;
+    const { snapshots, entries } = this.truth.bounds;
     const replay = liar.of(logReplay({ ...options, ...entries })) as unknown as SyncStrategy;
     const own =
       checkpoints === undefined
         ? [replay]
-        : [liar.of(snapshotSync({ ...options, ...parts })) as unknown as SyncStrategy, replay];
+        : [liar.of(snapshotSync({ ...options, ...snapshots })) as unknown as SyncStrategy, replay];
     const ways = this.plugins?.with(own, member) ?? own;
     return checkpoints?.auto === true ? [autoSync(ways, plugins) as unknown as SyncStrategy] : ways;
   }

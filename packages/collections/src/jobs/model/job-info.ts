@@ -2,12 +2,12 @@ import { SmaltiError } from '@smalti/core';
 import {
   createdAt,
   type FailedAttemptView,
-  idOf,
+  formatJobId,
   type JobPage,
   type JobState,
   type JobView,
   type KvResult,
-  shownId,
+  parseJobId,
 } from '@smalti/keyspace/wire';
 import { dateOf } from '../../backend/keyspace-client.ts';
 import type { Backend } from '../../backend/state-view.ts';
@@ -71,7 +71,7 @@ export interface JobInfo<V, R = unknown> extends JobStatus<R> {
 
 /** Converts an id to its stored form. @throws SmaltiError `BAD_OPTION` */
 export function storedId(where: string, id: string | null): string {
-  const stored = idOf(id?.toString?.() ?? '');
+  const stored = parseJobId(id?.toString?.() ?? '');
   if (stored !== null) return stored;
   const text = `${where}: invalid job id ${typeof id === 'string' || id == null ? JSON.stringify(id) : `(${kindOf(id)})`}; expected one such as 1798140000000000-0`;
   throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
@@ -86,7 +86,7 @@ export function pageOf(result: KvResult): JobPage & { readonly payloads: readonl
 export function statusOf<R>(client: Backend, view: JobView): JobStatus<R> {
   const { id, state, attempt, lostLeases, priority, key, at, progress, result, reason, error } = view;
   return {
-    id: shownId(id),
+    id: formatJobId(id),
     state,
     attempts: attempt,
     lostLeases,

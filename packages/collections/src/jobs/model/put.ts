@@ -1,11 +1,11 @@
 import {
+  formatJobId,
   type JobExtras,
   type JobTerms,
   type KvPlainCommand,
   type KvResult,
   MAX_JOB_KEY_BYTES,
   NO_EXTRAS,
-  shownId,
 } from '@smalti/keyspace/wire';
 import { badOption } from '../../calls/option-checks.ts';
 import { type Changed, integerOf } from '../../calls/results.ts';
@@ -187,7 +187,7 @@ export function putResultOf(result: KvResult, count: number): Omit<PutAllResult,
   const members = result.members.filter((each) => each !== null);
   return {
     changed: members.some(({ score }) => score === 1),
-    ids: members.map(({ member }) => shownId(member)),
+    ids: members.map(({ member }) => formatJobId(member)),
     duplicates: members.flatMap(({ score }, place) => (score === 1 ? [] : [place])),
   };
 }

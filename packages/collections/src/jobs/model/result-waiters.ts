@@ -1,5 +1,5 @@
 import { SmaltiError } from '@smalti/core';
-import { type JobView, shownId } from '@smalti/keyspace/wire';
+import { formatJobId, type JobView } from '@smalti/keyspace/wire';
 import { viewOf } from '../../backend/local-view.ts';
 import type { CallOptions } from '../../calls/call-options.ts';
 import { isFinal } from '../../calls/results.ts';
@@ -51,7 +51,7 @@ export class ResultWaiters {
   }
 
   async wait(id: string, options: ResultOptions): Promise<unknown> {
-    const job = `${this.#at.where}: job ${shownId(id)}`;
+    const job = `${this.#at.where}: job ${formatJobId(id)}`;
     const deadline = new Deadline(
       this.#at.client.clock,
       options,

@@ -1,4 +1,4 @@
-import { deadIn, shownId } from '@smalti/keyspace/wire';
+import { decodeDeadJob, formatJobId } from '@smalti/keyspace/wire';
 import { dateOf } from '../../backend/keyspace-client.ts';
 import type { CallOptions, ReadOptions } from '../../calls/call-options.ts';
 import { listOf } from '../../calls/option-checks.ts';
@@ -53,9 +53,9 @@ export class DeadJobs<V> {
     for (let after: string | null = null; ; ) {
       const { dead }: QueueState = await this.#state(after, PAGE_JOBS, options);
       yield dead.map(({ member, score, value }) => {
-        const { attempt: attempts, header, reason, error, payload } = deadIn(value ?? '');
+        const { attempt: attempts, header, reason, error, payload } = decodeDeadJob(value ?? '');
         return {
-          id: shownId(member),
+          id: formatJobId(member),
           value: decodedValue(this.#values, payload),
           attempts,
           lostLeases: header.lostLeases,

@@ -1,5 +1,5 @@
 import { onAbort, withSignal } from '@smalti/core';
-import { type JobEventPage, type JobEventView, shownId } from '@smalti/keyspace/wire';
+import { formatJobId, type JobEventPage, type JobEventView } from '@smalti/keyspace/wire';
 import { dateOf } from '../../backend/keyspace-client.ts';
 import { viewOf } from '../../backend/local-view.ts';
 import { parseJson } from '../../calls/results.ts';
@@ -119,7 +119,7 @@ async function* eventsOfSeries(
     for (const { id, reason, time, ...event } of page.events) {
       if (event.sequence > after + 1) yield { type: 'lagged', missed: event.sequence - after - 1 };
       after = event.sequence;
-      yield { ...event, id: shownId(id), reason: toText(reason), time: dateOf(client, time) };
+      yield { ...event, id: formatJobId(id), reason: toText(reason), time: dateOf(client, time) };
     }
   }
   unlisten();

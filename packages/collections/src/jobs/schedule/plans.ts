@@ -5,10 +5,10 @@ import {
   correctionOf,
   MAX_COUNTED_OCCURRENCES,
   type Occurrence,
+  type OccurrenceRange,
   type Overlap,
   type ScheduleRecord,
   type StoredScheduleRecord,
-  type Stretch,
 } from '@smalti/keyspace/wire';
 import type { Calendar } from './calendar.ts';
 import { type Timing, timingIn } from './timing.ts';
@@ -18,7 +18,7 @@ import { type Timing, timingIn } from './timing.ts';
 export interface FiringPlan {
   readonly at: number;
   /** The missed occurrences after `at`, which get no job of their own. */
-  readonly missed: Stretch | null;
+  readonly missed: OccurrenceRange | null;
   readonly next: Occurrence | null;
 }
 
@@ -41,8 +41,8 @@ export function planFiring(
 }
 
 /** Returns the occurrences after `previous`, up to `until`. */
-function stretchOf(calendar: Calendar, previous: Occurrence, until: number): Stretch | null {
-  let stretch = null as Stretch | null;
+function stretchOf(calendar: Calendar, previous: Occurrence, until: number): OccurrenceRange | null {
+  let stretch = null as OccurrenceRange | null;
   for (
     let each = calendar.next(...previous);
     each !== null && each[0] <= until;

@@ -1,4 +1,4 @@
-import { type RunView, type ScheduleRecord, shownId } from '@smalti/keyspace/wire';
+import { formatJobId, type RunView, type ScheduleRecord } from '@smalti/keyspace/wire';
 import { dateOf } from '../../backend/keyspace-client.ts';
 import type { Backend } from '../../backend/state-view.ts';
 import { toText } from '../../calls/stored-text.ts';
@@ -27,6 +27,6 @@ function recentRunOf(
     ...(reason === '' ? {} : { reason: toText(reason) }),
     ...(jobId === ''
       ? { skipped: { count, isAtLeast: isCapped, lastAt: new Date(last) } }
-      : { jobId: shownId(jobId) }),
+      : { jobId: formatJobId(jobId) }),
   };
 }

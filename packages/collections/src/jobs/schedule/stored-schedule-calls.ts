@@ -1,12 +1,12 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
 import {
+  formatJobId,
   type KvPlainCommand,
   latin1Of,
   MAX_JOB_KEY_BYTES,
   MAX_SCHEDULE_VALUE_BYTES,
   RANDOM_ID_BYTES,
   type StoredSchedulePage,
-  shownId,
 } from '@smalti/keyspace/wire';
 import { CALL_OPTIONS, type CallOptions, callOf, type ReadOptions } from '../../calls/call-options.ts';
 import { badOption, checkIterable, listOf, readOptions } from '../../calls/option-checks.ts';
@@ -158,7 +158,7 @@ export async function runNow(at: StoredKey, id: Name | null, options: CallOption
   const random = latin1Of(at.client.random.bytes(RANDOM_ID_BYTES), 0);
   const placed = await at.execute({ op: 'runschedule', name: at.key, id: stored, random }, options);
   const jobId = textIn(placed.result);
-  if (jobId !== null) return { at: placed.at.index, changed: true, id: shownId(jobId) };
+  if (jobId !== null) return { at: placed.at.index, changed: true, id: formatJobId(jobId) };
   const text =
     id === null
       ? `${at.where}: schedule not found; schedules() lists the names, and the property stored of schedule() resolves once it exists`

@@ -1,10 +1,10 @@
 import { onAbort, SmaltiError, type Timer } from '@smalti/core';
 import {
+  formatJobId,
   type JobTerms,
   type KvPlainCommand,
   MAX_PROGRESS_BYTES,
   MAX_RESULT_BYTES,
-  shownId,
   type TakenJob,
 } from '@smalti/keyspace/wire';
 import type { CallOptions } from '../../calls/call-options.ts';
@@ -75,7 +75,7 @@ export class JobLease {
     this.#cancellations = cancellations;
     this.at = at;
     this.job = job;
-    this.id = shownId(job.id);
+    this.id = formatJobId(job.id);
     this.terms = terms;
     this.#shutdown = shutdown;
     this.#takenAt = sentAt;

@@ -1,5 +1,11 @@
 import type { OptionNames } from '@smalti/core';
-import { createdAt, jobsKey, type KvPlainCommand, notesIn, runNoteIn } from '@smalti/keyspace/wire';
+import {
+  createdAt,
+  decodeJobNotes,
+  decodeRunNote,
+  jobsKey,
+  type KvPlainCommand,
+} from '@smalti/keyspace/wire';
 import { dateOf } from '../../backend/keyspace-client.ts';
 import { CALL_OPTIONS, type CallOptions, callOf } from '../../calls/call-options.ts';
 import { toNumber } from '../../calls/option-checks.ts';
@@ -74,7 +80,7 @@ export class Job<V> {
     this.maxAttempts = lease.terms.attempts;
     this.lostLeases = job.lostLeases;
     this.key = job.key === '' ? undefined : toText(job.key);
-    const run = job.notes ? runNoteIn(notesIn(job.notes).run) : null;
+    const run = job.notes ? decodeRunNote(decodeJobNotes(job.notes).run) : null;
     this.schedule = !run?.id ? undefined : { id: toText(run.id), scheduledAt: new Date(run.at) };
     this.held = { key: jobsKey(at.key), member: job.id, token: job.token };
     this.#lease = lease;
@@ -95,13 +101,13 @@ export class Job<V> {
 
   /** The errors of the last ten failed attempts, oldest first. An error is missing if memory was full, or the worker was of release 0.3.0. */
   get errors(): readonly FailedAttempt[] {
-    this.#errors ??= failedAttemptsOf(this.#lease.at.client, notesIn(this.#lease.job.notes).errors);
+    this.#errors ??= failedAttemptsOf(this.#lease.at.client, decodeJobNotes(this.#lease.job.notes).errors);
     return this.#errors;
   }
 
   /** The producer's trace context, for `propagation.extract` of OpenTelemetry. It is empty unless the producer's queue has `telemetry`. */
   get traceContext(): TraceContext {
-    this.#traceContext ??= { ...(storedJson(notesIn(this.#lease.job.notes).trace) as TraceContext) };
+    this.#traceContext ??= { ...(storedJson(decodeJobNotes(this.#lease.job.notes).trace) as TraceContext) };
     return this.#traceContext;
   }
 

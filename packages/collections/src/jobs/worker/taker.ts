@@ -1,12 +1,12 @@
 import { abortedError, onAbort, SmaltiError } from '@smalti/core';
 import {
+  decodeTakenJobs,
   type ExpiredLease,
   effectiveTerms,
+  formatJobId,
   type JobTerms,
   OK,
-  shownId,
   type TakenJob,
-  takenIn,
 } from '@smalti/keyspace/wire';
 import { queueObservation, viewOf } from '../../backend/local-view.ts';
 import type { Observation } from '../../backend/state-view.ts';
@@ -238,7 +238,7 @@ export class Taker {
       at
         .execute({ op: 'takejobs', name: at.key, terms, count, suspect }, {})
         .then((answer) => answer.result));
-    const { jobs, expired } = takenIn(result);
+    const { jobs, expired } = decodeTakenJobs(result);
     for (const each of expired) this.#logExpired(each);
     const starts = await Promise.all(jobs.map((job) => this.#leaseStart(job, sentAt)));
     return jobs.map(
@@ -271,7 +271,7 @@ export class Taker {
   /** A worker that has crashed cannot log its lost leases, so the worker that finds the expired leases logs them. */
   #logExpired({ id, lostLeases, isDead }: ExpiredLease): void {
     const { client, where, key } = this.at;
-    const job = shownId(id);
+    const job = formatJobId(id);
     const fate = isDead ? 'it was moved to the dead-letter queue' : 'it will run again';
     const text = `${where}: job ${job} lost its lease, because its worker crashed, was cut off or was blocked; ${fate}`;
     client.logger.warn(text, { queue: toText(key), job, lostLeases });

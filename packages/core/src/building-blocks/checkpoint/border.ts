@@ -11,7 +11,7 @@ const WHOLE = 0x1_0000_0000;
  * CRC-32 is the cheapest hash available everywhere, but it is linear, so sequential keys would form a pattern. The MurmurHash3 finalizer
  * breaks that pattern.
  */
-export function drawOf(keyCrc: number, level: number): number {
+export function boundaryHash(keyCrc: number, level: number): number {
   let hash = keyCrc ^ Math.imul(level, 0x9e3779b1);
   hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
   hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35);
@@ -20,14 +20,14 @@ export function drawOf(keyCrc: number, level: number): number {
 
 /**
  * Returns true if a chunk boundary follows the entry just added. `entryBytes` is the entry's size, `nodeBytes` is the size of the Merkle
- * tree node including the entry, and `draw` is the entry's hash from `drawOf`.
+ * tree node including the entry, and `draw` is the entry's hash from `boundaryHash`.
  *
  * The probability is proportional to the entry's size, so nodes have the same average size for long and short entries. The probability
  * doubles once the node exceeds the target size. That narrows the size distribution, and few nodes reach `maxBytes`, where the boundary
  * would depend on where the node
  * began. With a higher factor, boundaries would take longer to realign after an insertion or deletion.
  */
-export function endsAfter(
+export function isBoundaryAfter(
   draw: number,
   entryBytes: number,
   nodeBytes: number,

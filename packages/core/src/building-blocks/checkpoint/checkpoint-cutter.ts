@@ -1,12 +1,12 @@
 import { invariant } from '../../errors/invariant.ts';
 import type { Hasher } from '../../ports/hasher.ts';
+import type { ChunkMemory } from './chunk-memory.ts';
+import { nameNewChunk } from './chunk-name.ts';
 import { checkFormat, encodeFormat } from './format.ts';
 import { type ItemSource, itemsOf } from './item-source.ts';
 import type { Subtree } from './outline.ts';
-import type { PartMemory } from './part-memory.ts';
-import { nameNewPart } from './part-name.ts';
 import { type CheckpointHeader, type CheckpointRoot, encodeRoot, type Section } from './root.ts';
-import type { CutPart } from './split-item.ts';
+import type { CutChunk } from './split-item.ts';
 import { TreeBuilder } from './tree-builder.ts';
 import { SpanComparison, type SpanPositions, type StoredBase, type UnchangedRun } from './unchanged.ts';
 
@@ -33,13 +33,13 @@ interface OpenSection {
 }
 
 /** The input of a {@link CheckpointCutter}. */
-export interface CheckpointParts {
+export interface CheckpointCutterOptions {
   readonly header: CheckpointHeader;
   /** The items of each section, by section name. They must not change until the cutter has finished. */
   readonly sections: ReadonlyMap<string, ItemSource>;
   readonly hasher: Hasher;
   /** Allocates the bytes of chunks. By default each chunk gets its own buffer. */
-  readonly memory?: PartMemory;
+  readonly memory?: ChunkMemory;
   /**
    * The `base` of an earlier cutter. With a base, the cutter neither reads nor returns subtrees whose items are unchanged according to
    * the sources' `spans`. The caller must therefore still have the chunks of those subtrees. The resulting root is the same as without a
@@ -57,7 +57,7 @@ export interface CheckpointParts {
 export interface CutCheckpoint {
   readonly root: CheckpointRoot;
   /** The hash of the root, which identifies the whole state. */
-  readonly name: CutPart['name'];
+  readonly name: CutChunk['name'];
   /** The total size of all chunks, including the root, as recorded in the manifest. */
   readonly bytes: number;
 }
@@ -68,18 +68,18 @@ export interface CutCheckpoint {
  *
  * @example
  * ```ts
- * import type { CheckpointCutter, CutPart } from '@smalti/core';
+ * import type { CheckpointCutter, CutChunk } from '@smalti/core';
  *
- * declare function put(parts: readonly CutPart[]): Promise<void>;
+ * declare function put(chunks: readonly CutChunk[]): Promise<void>;
  * async function cut(cutter: CheckpointCutter): Promise<void> {
  *   while (cutter.result === null) await put(cutter.step(64 * 1024));
  * }
  * ```
  */
 export class CheckpointCutter {
-  readonly #deps: CheckpointParts;
+  readonly #deps: CheckpointCutterOptions;
   readonly #work: Generator<void, CutCheckpoint>;
-  #out: CutPart[] = [];
+  #out: CutChunk[] = [];
   #done = 0;
   #reused = 0;
   /** The bytes that the current step may still process. */
@@ -89,7 +89,7 @@ export class CheckpointCutter {
   #viewTime: number | null = null;
 
   /** @throws RangeError if the format is unknown or invalid. */
-  constructor(deps: CheckpointParts) {
+  constructor(deps: CheckpointCutterOptions) {
     checkFormat(deps.header.format);
     this.#deps = deps;
     this.#work = this.#cut();
@@ -127,7 +127,7 @@ export class CheckpointCutter {
    * @throws InvariantError if the items are not in canonical order.
    * @throws RangeError if an item or the root exceeds its size limit. Errors of the item source are passed on.
    */
-  step(bytes: number): readonly CutPart[] {
+  step(bytes: number): readonly CutChunk[] {
     invariant(bytes > 0, 'a step has some bytes');
     if (this.#result !== null) return [];
     this.#left = bytes;
@@ -151,7 +151,7 @@ export class CheckpointCutter {
       const source = sources.get(name) as ItemSource;
       const earlier = base?.encoding === encoding ? base.sections.get(name) : undefined;
       const { runs, positions, stored } = yield* this.#compare(source, earlier?.positions);
-      const builder = new TreeBuilder(header.format, hasher, (part) => this.#out.push(part), memory);
+      const builder = new TreeBuilder(header.format, hasher, (chunk) => this.#out.push(chunk), memory);
       const section = { source, builder, runs: runs.reverse() };
       const top = stored === null ? earlier?.top : this.#topOf(stored);
       if (top !== undefined) yield* this.#reuse(section, top, 0);
@@ -161,7 +161,7 @@ export class CheckpointCutter {
     }
     const root = { ...header, sections };
     const bytes = encodeRoot(root);
-    const name = nameNewPart(bytes, hasher);
+    const name = nameNewChunk(bytes, hasher);
     this.#out.push({ name, bytes });
     this.#base = { encoding, sections: remembered };
     return { root, name, bytes: sections.reduce((sum, tree) => sum + tree.bytes, bytes.length) };

@@ -2,10 +2,14 @@
 export {
   type CheckpointBase,
   CheckpointCutter,
-  type CheckpointParts,
+  type CheckpointCutterOptions,
   type CutCheckpoint,
 } from './checkpoint-cutter.ts';
-export { DamagedPart } from './damaged-part.ts';
+export { MAX_ITEM_BYTES } from './chunk-codec.ts';
+export { type ChunkMemory, ReusedChunkMemory } from './chunk-memory.ts';
+export { isCachedAsVerified, isNameOf, nameOfChunk, toChunkName } from './chunk-name.ts';
+export { ChunkPlan, type ChunkPlanOptions, type PlanBytes } from './chunk-plan.ts';
+export { DamagedChunk } from './damaged-chunk.ts';
 export {
   CHECKPOINT_VERSION,
   type CheckpointFormat,
@@ -18,10 +22,6 @@ export {
 export { type ItemSource, itemSource } from './item-source.ts';
 export { decodeMarker, encodeMarker, type Marker } from './marker.ts';
 export { type CheckpointOutcome, decodeOutcome, encodeOutcome } from './outcome.ts';
-export { MAX_ITEM_BYTES } from './part-codec.ts';
-export { type PartMemory, ReusedPartMemory } from './part-memory.ts';
-export { isNameOf, isVerified, nameOfPart, toPartName } from './part-name.ts';
-export { PartPlan, type PartPlanParts, type PlanBytes } from './part-plan.ts';
 export { type Reach, type ReachStep, reach } from './reach.ts';
 export {
   type CheckpointHeader,
@@ -32,8 +32,43 @@ export {
   MAX_SECTIONS,
   type Section,
 } from './root.ts';
-export type { CutPart } from './split-item.ts';
+export type { CutChunk } from './split-item.ts';
 export { StateSection } from './state-sections.ts';
 export { type Tree, TreeBuilder } from './tree-builder.ts';
 export { openRoot, verifyCheckpoint } from './verify.ts';
 export { type Walk, type WalkAnswer, type WalkStep, walkTree } from './walk.ts';
+
+// Former names, which earlier releases exported.
+
+export type {
+  /** @deprecated Use `CheckpointCutterOptions`. */
+  CheckpointCutterOptions as CheckpointParts,
+} from './checkpoint-cutter.ts';
+export {
+  /** @deprecated Use `ChunkMemory`. */
+  type ChunkMemory as PartMemory,
+  /** @deprecated Use `ReusedChunkMemory`. */
+  ReusedChunkMemory as ReusedPartMemory,
+} from './chunk-memory.ts';
+export {
+  /** @deprecated Use `isCachedAsVerified`. */
+  isCachedAsVerified as isVerified,
+  /** @deprecated Use `nameOfChunk`. */
+  nameOfChunk as nameOfPart,
+  /** @deprecated Use `toChunkName`. */
+  toChunkName as toPartName,
+} from './chunk-name.ts';
+export {
+  /** @deprecated Use `ChunkPlan`. */
+  ChunkPlan as PartPlan,
+  /** @deprecated Use `ChunkPlanOptions`. */
+  type ChunkPlanOptions as PartPlanParts,
+} from './chunk-plan.ts';
+export {
+  /** @deprecated Use `DamagedChunk`. */
+  DamagedChunk as DamagedPart,
+} from './damaged-chunk.ts';
+export type {
+  /** @deprecated Use `CutChunk`. */
+  CutChunk as CutPart,
+} from './split-item.ts';

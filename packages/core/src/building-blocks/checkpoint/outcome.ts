@@ -1,8 +1,8 @@
 import { ByteReader, DecodeError } from '../../codec/byte-reader.ts';
 import { ByteWriter } from '../../codec/byte-writer.ts';
-import type { PartName } from '../../contracts/storage/snapshot-store.ts';
+import type { ChunkName } from '../../contracts/storage/snapshot-store.ts';
 import { type Index, toIndex } from '../../vocabulary/cursor.ts';
-import { NAME_BYTES, nameFromBytes, nameToBytes } from './part-name.ts';
+import { NAME_BYTES, nameFromBytes, nameToBytes } from './chunk-name.ts';
 
 /**
  * The payload of an outcome entry, which records the result of the checkpoint taken at a checkpoint marker entry.
@@ -14,7 +14,7 @@ import { NAME_BYTES, nameFromBytes, nameToBytes } from './part-name.ts';
  * Only one checkpoint is open at a time. Any outcome allows the leader to write the next marker entry.
  */
 export type CheckpointOutcome =
-  | { readonly verdict: 'agreed'; readonly marker: Index; readonly root: PartName }
+  | { readonly verdict: 'agreed'; readonly marker: Index; readonly root: ChunkName }
   | { readonly verdict: 'disputed' | 'abandoned'; readonly marker: Index };
 
 const LAYOUT = 1;

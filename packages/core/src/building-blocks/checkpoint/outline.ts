@@ -1,4 +1,4 @@
-import { type Child, decodePart } from './part-codec.ts';
+import { type Child, decodeChunk } from './chunk-codec.ts';
 
 /** A completed node of a Merkle tree, with everything that a later tree needs to reuse it without reading its items. */
 export interface Subtree extends Child {
@@ -27,7 +27,7 @@ export interface Subtree extends Child {
  */
 export class Outline {
   /** The encoded node, which holds the children's names and sizes. */
-  #part = new Uint8Array(0);
+  #chunk = new Uint8Array(0);
   readonly #crcs: number[] = [];
   readonly #lookaheads: number[] = [];
   readonly #outlines: (Outline | null)[] = [];
@@ -39,18 +39,18 @@ export class Outline {
   }
 
   /** Completes the outline with a copy of the encoded node. */
-  close(part: Uint8Array): void {
-    this.#part = new Uint8Array(part);
+  close(chunk: Uint8Array): void {
+    this.#chunk = new Uint8Array(chunk);
   }
 
   children(): readonly Subtree[] {
-    const part = decodePart(this.#part);
-    if (part.kind !== 'inner') return [];
-    return part.children.map(({ name, items, bytes }, i) => ({
+    const chunk = decodeChunk(this.#chunk);
+    if (chunk.kind !== 'inner') return [];
+    return chunk.children.map(({ name, items, bytes }, i) => ({
       name,
       items,
       bytes,
-      level: part.level - 1,
+      level: chunk.level - 1,
       crc: this.#crcs[i] as number,
       lookahead: this.#lookaheads[i] as number,
       outline: this.#outlines[i] ?? null,

@@ -1,30 +1,30 @@
-import type { PartName } from '../../contracts/storage/snapshot-store.ts';
+import type { ChunkName } from '../../contracts/storage/snapshot-store.ts';
 import type { Hasher } from '../../ports/hasher.ts';
-import { checkPart, type ExpectedPart, namesOthers } from './expected-part.ts';
+import { checkChunk, type ExpectedChunk, mayHaveChildren } from './expected-chunk.ts';
 import type { CheckpointFormat } from './format.ts';
 import { openRoot } from './verify.ts';
 
 /** One step of {@link reach}: the names of reachable chunks (once per reference), or a request for the bytes of some chunks. */
-export type ReachStep = { readonly names: readonly PartName[] } | { readonly get: readonly PartName[] };
+export type ReachStep = { readonly names: readonly ChunkName[] } | { readonly get: readonly ChunkName[] };
 
 /** A traversal in progress. After a `get`, resume it with the bytes of each chunk in order, using null for a missing chunk. */
 export type Reach = Generator<ReachStep, void, readonly (Uint8Array | null)[] | undefined>;
 
-const MAX_BATCH_PARTS = 64;
+const MAX_BATCH_CHUNKS = 64;
 
 /**
  * Lists all chunks reachable from a root, which are the chunks that a store must keep. The traversal reads only chunks that may have children, a few
  * percent of the total. A missing chunk is listed but not descended into. A chunk for which `known` returns true is skipped with its subtree.
  *
- * @throws DamagedPart if a chunk fails verification.
+ * @throws DamagedChunk if a chunk fails verification.
  */
-export function* reach(root: PartName, hasher: Hasher, known: (name: PartName) => boolean): Reach {
+export function* reach(root: ChunkName, hasher: Hasher, known: (name: ChunkName) => boolean): Reach {
   if (known(root)) return;
   yield { names: [root] };
   const [bytes] = (yield { get: [root] }) ?? [];
   if (bytes === undefined || bytes === null) return;
   const { format, sections } = openRoot(root, bytes, hasher);
-  const tops: ExpectedPart[] = [];
+  const tops: ExpectedChunk[] = [];
   for (const { top, items, bytes: all } of sections) {
     if (top !== null) tops.push({ kind: 'node', name: top, level: null, items, bytes: all });
   }
@@ -32,22 +32,22 @@ export function* reach(root: PartName, hasher: Hasher, known: (name: PartName) =
 }
 
 function* reachAll(
-  parts: readonly ExpectedPart[],
+  chunks: readonly ExpectedChunk[],
   format: CheckpointFormat,
   hasher: Hasher,
-  known: (name: PartName) => boolean,
+  known: (name: ChunkName) => boolean,
 ): Reach {
-  const fresh = parts.filter(({ name }) => !known(name));
+  const fresh = chunks.filter(({ name }) => !known(name));
   if (fresh.length === 0) return;
   yield { names: fresh.map(({ name }) => name) };
-  const inner = fresh.filter((part) => namesOthers(part, format));
-  for (let at = 0; at < inner.length; at += MAX_BATCH_PARTS) {
-    const some = inner.slice(at, at + MAX_BATCH_PARTS);
+  const inner = fresh.filter((chunk) => mayHaveChildren(chunk, format));
+  for (let at = 0; at < inner.length; at += MAX_BATCH_CHUNKS) {
+    const some = inner.slice(at, at + MAX_BATCH_CHUNKS);
     const answers = yield { get: some.map(({ name }) => name) };
     for (const [i, expected] of some.entries()) {
       const bytes = answers?.[i] ?? null;
       if (bytes === null) continue;
-      yield* reachAll(checkPart(bytes, expected, format, hasher).below, format, hasher, known);
+      yield* reachAll(checkChunk(bytes, expected, format, hasher).below, format, hasher, known);
     }
   }
 }

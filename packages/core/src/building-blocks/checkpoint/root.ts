@@ -2,9 +2,9 @@ import { ByteReader, DecodeError } from '../../codec/byte-reader.ts';
 import { ByteWriter } from '../../codec/byte-writer.ts';
 import { type Cursor, toIndex, toTerm } from '../../vocabulary/cursor.ts';
 import { type ClusterId, type GroupId, toClusterId, toGroupId } from '../../vocabulary/ids.ts';
+import { ChunkKind } from './chunk-codec.ts';
+import { NAME_BYTES, nameFromBytes, nameToBytes } from './chunk-name.ts';
 import { type CheckpointFormat, checkFormat, readFormat, writeFormat } from './format.ts';
-import { PartKind } from './part-codec.ts';
-import { NAME_BYTES, nameFromBytes, nameToBytes } from './part-name.ts';
 import type { Tree } from './tree-builder.ts';
 
 /** The maximum size of a root, in bytes. A root holds the section list and a configuration. */
@@ -53,7 +53,7 @@ export interface CheckpointRoot extends CheckpointHeader {
 export function encodeRoot(root: CheckpointRoot): Uint8Array {
   const { format, cluster, group, anchor, time, machine, configuration, sections } = root;
   checkSections(sections);
-  const writer = new ByteWriter(1024).u8(PartKind.root);
+  const writer = new ByteWriter(1024).u8(ChunkKind.root);
   writeFormat(writer, checkFormat(format));
   writer.text(cluster).text(group).varint(anchor.index).varint(anchor.term).varint(time);
   writer.text(machine.signature).varint(machine.version).bytes(configuration).varint(sections.length);
@@ -72,7 +72,7 @@ export function encodeRoot(root: CheckpointRoot): Uint8Array {
 export function decodeRoot(bytes: Uint8Array): CheckpointRoot {
   if (bytes.length > MAX_ROOT_BYTES) throw new DecodeError(`a root of ${bytes.length} bytes`, 0);
   const reader = new ByteReader(bytes);
-  if (reader.u8() !== PartKind.root) throw new DecodeError('not a checkpoint root', 0);
+  if (reader.u8() !== ChunkKind.root) throw new DecodeError('not a checkpoint root', 0);
   const format = readFormat(reader);
   try {
     const header = {

@@ -1,25 +1,25 @@
 import { ByteReader } from '../../codec/byte-reader.ts';
 import { ByteWriter } from '../../codec/byte-writer.ts';
-import type { PartName } from '../../contracts/storage/snapshot-store.ts';
+import type { ChunkName } from '../../contracts/storage/snapshot-store.ts';
 import type { Hasher } from '../../ports/hasher.ts';
-import { type CheckpointFormat, SEGMENT_BOUNDS } from './format.ts';
 import {
+  ChunkKind,
   type InlineEntry,
   inlineBytes,
   LEAF_HEAD,
   MAX_ITEM_BYTES,
-  PartKind,
   SEGMENT_HEAD,
-} from './part-codec.ts';
-import type { PartMemory } from './part-memory.ts';
-import { NAME_BYTES, nameNewPart, nameToBytes } from './part-name.ts';
+} from './chunk-codec.ts';
+import type { ChunkMemory } from './chunk-memory.ts';
+import { NAME_BYTES, nameNewChunk, nameToBytes } from './chunk-name.ts';
+import { type CheckpointFormat, SEGMENT_BOUNDS } from './format.ts';
 
 // An item too large for a leaf is encoded and split into fixed-size segments. The segments' names are collected in lists, and the lists'
 // names in further lists. Each list holds as many names as fit. The shape of this tree therefore depends only on the item's length.
 
 /** A newly built chunk. */
-export interface CutPart {
-  readonly name: PartName;
+export interface CutChunk {
+  readonly name: ChunkName;
   readonly bytes: Uint8Array;
 }
 
@@ -71,13 +71,13 @@ export function splitTopBytes(length: number, format: CheckpointFormat): number 
 }
 
 /** Returns the total size of the chunks that `length` bytes are split into. */
-export function splitPartBytes(length: number, format: CheckpointFormat): number {
+export function splitChunkBytes(length: number, format: CheckpointFormat): number {
   if (length <= segmentBytes(format)) return SEGMENT_HEAD + length;
   const each = childLength(length, format);
   const whole = Math.floor(length / each);
   const rest = length - whole * each;
   const names = whole + (rest > 0 ? 1 : 0);
-  const below = whole * splitPartBytes(each, format) + (rest > 0 ? splitPartBytes(rest, format) : 0);
+  const below = whole * splitChunkBytes(each, format) + (rest > 0 ? splitChunkBytes(rest, format) : 0);
   return 1 + names * NAME_BYTES + below;
 }
 
@@ -86,15 +86,15 @@ export function* cutSplitItem(
   item: InlineEntry,
   format: CheckpointFormat,
   hasher: Hasher,
-  memory: PartMemory,
-): Generator<CutPart, PartName> {
+  memory: ChunkMemory,
+): Generator<CutChunk, ChunkName> {
   return yield* cutRange(item, 0, splitLength(item), { format, hasher, memory });
 }
 
 interface Splitting {
   readonly format: CheckpointFormat;
   readonly hasher: Hasher;
-  readonly memory: PartMemory;
+  readonly memory: ChunkMemory;
 }
 
 function* cutRange(
@@ -102,13 +102,13 @@ function* cutRange(
   from: number,
   length: number,
   splitting: Splitting,
-): Generator<CutPart, PartName> {
+): Generator<CutChunk, ChunkName> {
   const { format, hasher, memory } = splitting;
   let bytes: Uint8Array;
   if (length <= segmentBytes(format)) {
     bytes = segmentOf(item, from, memory.take(SEGMENT_HEAD + length));
   } else {
-    const writer = new ByteWriter(format.maxBytes).u8(PartKind.segments);
+    const writer = new ByteWriter(format.maxBytes).u8(ChunkKind.segments);
     let at = from;
     for (const covered of childLengths(length, format)) {
       writer.raw(nameToBytes(yield* cutRange(item, at, covered, splitting)));
@@ -116,7 +116,7 @@ function* cutRange(
     }
     bytes = writer.finish();
   }
-  const name = nameNewPart(bytes, hasher);
+  const name = nameNewChunk(bytes, hasher);
   yield { name, bytes };
   return name;
 }
@@ -125,7 +125,7 @@ function* cutRange(
 function segmentOf({ key, value }: InlineEntry, from: number, segment: Uint8Array): Uint8Array {
   const head = new ByteWriter(4).u32(key.length).finish();
   const length = segment.length - SEGMENT_HEAD;
-  segment[0] = PartKind.segment;
+  segment[0] = ChunkKind.segment;
   let start = 0;
   for (const piece of [head, key, value]) {
     const first = Math.max(from, start);

@@ -2,29 +2,29 @@ import { ByteWriter } from '../../codec/byte-writer.ts';
 import { compareBytes } from '../../codec/compare-bytes.ts';
 import { toHex } from '../../codec/hex.ts';
 import type { SnapshotItem } from '../../contracts/machine/state-machine.ts';
-import type { PartName } from '../../contracts/storage/snapshot-store.ts';
+import type { ChunkName } from '../../contracts/storage/snapshot-store.ts';
 import { invariant } from '../../errors/invariant.ts';
 import type { Hasher } from '../../ports/hasher.ts';
-import { drawOf, endsAfter } from './border.ts';
-import type { CheckpointFormat } from './format.ts';
-import { Outline, type Subtree } from './outline.ts';
+import { boundaryHash, isBoundaryAfter } from './border.ts';
 import {
+  ChunkKind,
   childBytes,
   inlineBytes,
   LEAF_HEAD,
-  PartKind,
   varintBytes,
   writeChild,
   writeEntry,
-} from './part-codec.ts';
-import { ownMemory, type PartMemory } from './part-memory.ts';
-import { NAME_BYTES, nameNewPart } from './part-name.ts';
-import { type CutPart, cutSplitItem, splitLength, splitPartBytes } from './split-item.ts';
+} from './chunk-codec.ts';
+import { type ChunkMemory, ownMemory } from './chunk-memory.ts';
+import { NAME_BYTES, nameNewChunk } from './chunk-name.ts';
+import type { CheckpointFormat } from './format.ts';
+import { Outline, type Subtree } from './outline.ts';
+import { type CutChunk, cutSplitItem, splitChunkBytes, splitLength } from './split-item.ts';
 
 /** A tree of chunks, as described in the root. */
 export interface Tree {
   /** The name of the top node, or null if there are no items. */
-  readonly top: PartName | null;
+  readonly top: ChunkName | null;
   readonly items: number;
   /** The size of all chunks of the tree, in bytes. A chunk counts once per reference. */
   readonly bytes: number;
@@ -55,8 +55,8 @@ interface OpenNode {
 export class TreeBuilder {
   readonly #format: CheckpointFormat;
   readonly #hasher: Hasher;
-  readonly #memory: PartMemory;
-  readonly #emit: (part: CutPart) => void;
+  readonly #memory: ChunkMemory;
+  readonly #emit: (chunk: CutChunk) => void;
   readonly #open: (OpenNode | undefined)[] = [];
   /** One writer per level, reused for each node of that level. */
   readonly #writers: ByteWriter[] = [];
@@ -72,8 +72,8 @@ export class TreeBuilder {
   constructor(
     format: CheckpointFormat,
     hasher: Hasher,
-    emit: (part: CutPart) => void,
-    memory: PartMemory = ownMemory,
+    emit: (chunk: CutChunk) => void,
+    memory: ChunkMemory = ownMemory,
   ) {
     this.#format = format;
     this.#hasher = hasher;
@@ -100,17 +100,17 @@ export class TreeBuilder {
     if (this.addShort(item)) return;
     const crc = this.#follow(item.key);
     const length = splitLength(item);
-    const parts = cutSplitItem(item, this.#format, this.#hasher, this.#memory);
-    let next = parts.next();
+    const chunks = cutSplitItem(item, this.#format, this.#hasher, this.#memory);
+    let next = chunks.next();
     while (next.done !== true) {
       this.#emit(next.value);
       yield next.value.bytes.length;
-      next = parts.next();
+      next = chunks.next();
     }
     const bytes = 1 + varintBytes(length) + NAME_BYTES;
     const node = this.#nodeFor(0, bytes);
     writeEntry(node.writer, { length, top: next.value });
-    this.#addedItem(node, bytes, splitPartBytes(length, this.#format), crc);
+    this.#addedItem(node, bytes, splitChunkBytes(length, this.#format), crc);
   }
 
   /**
@@ -177,8 +177,8 @@ export class TreeBuilder {
     }
     this.#writers[level] ??= new ByteWriter(this.#format.maxBytes);
     const writer = this.#writers[level].reset();
-    if (level === 0) writer.u8(PartKind.leaf);
-    else writer.u8(PartKind.inner).u8(level);
+    if (level === 0) writer.u8(ChunkKind.leaf);
+    else writer.u8(ChunkKind.inner).u8(level);
     const outline = level === 0 ? null : new Outline();
     const node = { writer, count: 0, items: 0, below: 0, child: null, outline, end: 0, crc: 0 };
     this.#open[level] = node;
@@ -191,7 +191,7 @@ export class TreeBuilder {
     leaf.below += below;
     leaf.crc = crc;
     leaf.end = this.#items;
-    if (endsAfter(drawOf(crc, 0), bytes, leaf.writer.length, this.#format)) this.#close(0, leaf);
+    if (isBoundaryAfter(boundaryHash(crc, 0), bytes, leaf.writer.length, this.#format)) this.#close(0, leaf);
   }
 
   #close(level: number, node: OpenNode): void {
@@ -200,7 +200,7 @@ export class TreeBuilder {
     invariant(size > LEAF_HEAD && size <= this.#format.maxBytes, 'a node is within its bounds');
     const bytes = this.#memory.take(size);
     bytes.set(node.writer.finish());
-    const name = nameNewPart(bytes, this.#hasher);
+    const name = nameNewChunk(bytes, this.#hasher);
     this.#emit({ name, bytes });
     const { items, below, outline, end } = node;
     const { crc } = node.child ?? node;
@@ -225,6 +225,7 @@ export class TreeBuilder {
     else parent.outline = null;
     const size = parent.writer.length;
     if (size < Math.max(this.#format.minBytes, noBoundaryBelow ?? 0)) return;
-    if (endsAfter(drawOf(child.crc, level), length, size, this.#format)) this.#close(level, parent);
+    if (isBoundaryAfter(boundaryHash(child.crc, level), length, size, this.#format))
+      this.#close(level, parent);
   }
 }

@@ -1,9 +1,9 @@
 import { DecodeError } from '../../codec/byte-reader.ts';
-import type { PartName } from '../../contracts/storage/snapshot-store.ts';
+import type { ChunkName } from '../../contracts/storage/snapshot-store.ts';
 import type { Hasher } from '../../ports/hasher.ts';
-import { DamagedPart } from './damaged-part.ts';
-import { ReusedPartMemory } from './part-memory.ts';
-import { isNameOf, nameOfPart } from './part-name.ts';
+import { ReusedChunkMemory } from './chunk-memory.ts';
+import { isNameOf, nameOfChunk } from './chunk-name.ts';
+import { DamagedChunk } from './damaged-chunk.ts';
 import { type CheckpointRoot, decodeRoot } from './root.ts';
 import { TreeBuilder } from './tree-builder.ts';
 import { type Walk, type WalkStep, walkTree } from './walk.ts';
@@ -11,16 +11,16 @@ import { type Walk, type WalkStep, walkTree } from './walk.ts';
 /**
  * Verifies and decodes a root.
  *
- * @throws DamagedPart if the bytes do not match the name, or are not a root in a known format.
+ * @throws DamagedChunk if the bytes do not match the name, or are not a root in a known format.
  */
-export function openRoot(name: PartName, bytes: Uint8Array, hasher: Hasher): CheckpointRoot {
+export function openRoot(name: ChunkName, bytes: Uint8Array, hasher: Hasher): CheckpointRoot {
   if (!isNameOf(name, bytes, hasher)) {
-    throw new DamagedPart(name, `hash mismatch: its content hashes to ${nameOfPart(bytes, hasher)}`);
+    throw new DamagedChunk(name, `hash mismatch: its content hashes to ${nameOfChunk(bytes, hasher)}`);
   }
   try {
     return decodeRoot(bytes);
   } catch (error) {
-    if (error instanceof DecodeError) throw new DamagedPart(name, error.message, error);
+    if (error instanceof DecodeError) throw new DamagedChunk(name, error.message, error);
     throw error;
   }
 }
@@ -30,14 +30,14 @@ export function openRoot(name: PartName, bytes: Uint8Array, hasher: Hasher): Che
  * where this release would put them, which the hashes alone cannot prove. Meant for tools and tests: it costs as much as reading and rebuilding the
  * checkpoint.
  *
- * @throws DamagedPart if a check fails.
+ * @throws DamagedChunk if a check fails.
  */
-export function* verifyCheckpoint(name: PartName, hasher: Hasher): Walk<CheckpointRoot> {
+export function* verifyCheckpoint(name: ChunkName, hasher: Hasher): Walk<CheckpointRoot> {
   const [bytes] = (yield { get: [name] }) ?? [];
-  if (bytes === undefined || bytes === null) throw new DamagedPart(name, 'it is missing');
+  if (bytes === undefined || bytes === null) throw new DamagedChunk(name, 'it is missing');
   const root = openRoot(name, bytes, hasher);
   for (const section of root.sections) {
-    const memory = new ReusedPartMemory();
+    const memory = new ReusedChunkMemory();
     const builder = new TreeBuilder(root.format, hasher, () => memory.reuse(), memory);
     const walk = walkTree(section, root.format, hasher);
     let step = walk.next();
@@ -48,7 +48,7 @@ export function* verifyCheckpoint(name: PartName, hasher: Hasher): Walk<Checkpoi
     }
     const { top } = builder.finish();
     if (top !== section.top) {
-      throw new DamagedPart(section.top ?? name, `section ${section.name} has the wrong chunk boundaries`);
+      throw new DamagedChunk(section.top ?? name, `section ${section.name} has the wrong chunk boundaries`);
     }
   }
   return root;

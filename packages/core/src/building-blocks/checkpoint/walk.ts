@@ -1,12 +1,12 @@
 import { compareBytes } from '../../codec/compare-bytes.ts';
 import type { ItemCursor } from '../../contracts/machine/item-cursor.ts';
 import type { SnapshotItem } from '../../contracts/machine/state-machine.ts';
-import type { PartName } from '../../contracts/storage/snapshot-store.ts';
+import type { ChunkName } from '../../contracts/storage/snapshot-store.ts';
 import type { Hasher } from '../../ports/hasher.ts';
-import { DamagedPart } from './damaged-part.ts';
-import { type CheckedPart, checkPart, type ExpectedPart, type SplitPart } from './expected-part.ts';
+import type { Leaf } from './chunk-codec.ts';
+import { DamagedChunk } from './damaged-chunk.ts';
+import { type CheckedChunk, checkChunk, type ExpectedChunk, type SplitItemChunk } from './expected-chunk.ts';
 import type { CheckpointFormat } from './format.ts';
-import type { Leaf } from './part-codec.ts';
 import { joinedItem, mustSplit } from './split-item.ts';
 import type { Tree } from './tree-builder.ts';
 
@@ -15,7 +15,7 @@ import type { Tree } from './tree-builder.ts';
  * items in place, and `items` creates them only on demand.
  */
 export type WalkStep =
-  | { readonly get: readonly PartName[] }
+  | { readonly get: readonly ChunkName[] }
   | { readonly items: readonly SnapshotItem[]; cursor?(): ItemCursor };
 
 /**
@@ -26,7 +26,7 @@ export type Walk<T = void> = Generator<WalkStep, T, WalkAnswer>;
 export type WalkAnswer = readonly (Uint8Array | null)[] | undefined;
 
 /** The number of chunks requested at once. Together with the tree height, this bounds the memory of a walk. */
-const MAX_BATCH_PARTS = 64;
+const MAX_BATCH_CHUNKS = 64;
 /** The maximum bytes of split items yielded at once, unless a single item is larger. */
 const GROUP_BYTES = 256 * 1024;
 
@@ -35,7 +35,7 @@ const GROUP_BYTES = 256 * 1024;
  * count, so the items yielded so far are valid even if the walk ends early. The walk does no I/O: the caller fetches the chunks and decides
  * when to pause.
  *
- * @throws DamagedPart naming the chunk that is missing or invalid.
+ * @throws DamagedChunk naming the chunk that is missing or invalid.
  */
 export function* walkTree(tree: Tree, format: CheckpointFormat, hasher: Hasher): Walk {
   if (tree.top === null) return;
@@ -73,11 +73,11 @@ class TreeWalker {
     this.#hasher = hasher;
   }
 
-  *walk(nodes: readonly ExpectedPart[]): Walk {
-    for (let at = 0; at < nodes.length; at += MAX_BATCH_PARTS) {
-      const some = nodes.slice(at, at + MAX_BATCH_PARTS);
-      for (const [i, { part, below }] of (yield* this.#get(some)).entries()) {
-        if (part.kind === 'leaf') yield* this.#leaf(some[i] as ExpectedPart, part, below);
+  *walk(nodes: readonly ExpectedChunk[]): Walk {
+    for (let at = 0; at < nodes.length; at += MAX_BATCH_CHUNKS) {
+      const some = nodes.slice(at, at + MAX_BATCH_CHUNKS);
+      for (const [i, { chunk, below }] of (yield* this.#get(some)).entries()) {
+        if (chunk.kind === 'leaf') yield* this.#leaf(some[i] as ExpectedChunk, chunk, below);
         else yield* this.walk(below);
       }
     }
@@ -87,20 +87,20 @@ class TreeWalker {
    * Yields a leaf's items in groups. Yielding all items at once could hold many large items in memory, and yielding them singly would
    * mean a separate wait for each item.
    */
-  *#leaf(leaf: ExpectedPart, part: Leaf, below: readonly ExpectedPart[]): Walk {
+  *#leaf(leaf: ExpectedChunk, chunk: Leaf, below: readonly ExpectedChunk[]): Walk {
     if (below.length === 0) {
       // Decoding has checked the order within the leaf, so only its first key needs checking.
-      const [first, last] = part.keyRange;
+      const [first, last] = chunk.keyRange;
       this.#follows(leaf, first);
       this.#last = last;
-      yield new LeafStep(part);
+      yield new LeafStep(chunk);
       return;
     }
-    const split = (below as readonly SplitPart[])[Symbol.iterator]();
-    let group: (SnapshotItem | SplitPart)[] = [];
+    const split = (below as readonly SplitItemChunk[])[Symbol.iterator]();
+    let group: (SnapshotItem | SplitItemChunk)[] = [];
     let bytes = 0;
-    for (const entry of part.entries) {
-      const one = 'key' in entry ? entry : (split.next().value as SplitPart);
+    for (const entry of chunk.entries) {
+      const one = 'key' in entry ? entry : (split.next().value as SplitItemChunk);
       const length = 'length' in one ? one.length : 0;
       if (bytes > 0 && bytes + length > GROUP_BYTES) {
         yield* this.#group(leaf, group);
@@ -113,7 +113,7 @@ class TreeWalker {
     yield* this.#group(leaf, group);
   }
 
-  *#group(leaf: ExpectedPart, group: readonly (SnapshotItem | SplitPart)[]): Walk {
+  *#group(leaf: ExpectedChunk, group: readonly (SnapshotItem | SplitItemChunk)[]): Walk {
     const tops = group.filter((one) => 'kind' in one);
     const joined = (yield* this.#splits(tops))[Symbol.iterator]();
     const items = group.map((one) => ('kind' in one ? (joined.next().value as SnapshotItem) : one));
@@ -124,59 +124,59 @@ class TreeWalker {
     yield { items };
   }
 
-  #follows(leaf: ExpectedPart, key: Uint8Array): void {
+  #follows(leaf: ExpectedChunk, key: Uint8Array): void {
     if (this.#last === null || compareBytes(this.#last, key) < 0) return;
-    throw new DamagedPart(leaf.name, 'its items are not sorted by key');
+    throw new DamagedChunk(leaf.name, 'its items are not sorted by key');
   }
 
   /** Reassembles split items from their top chunks. Each segment has a known offset, so segments can be read in any order. */
-  *#splits(tops: readonly SplitPart[]): Walk<SnapshotItem[]> {
+  *#splits(tops: readonly SplitItemChunk[]): Walk<SnapshotItem[]> {
     const items: Uint8Array[] = [];
     // The chunks still to read, each with its item and offset. A list is replaced by its children.
-    let left = tops.map((part, of) => ({ part, of, at: 0 }));
+    let left = tops.map((chunk, of) => ({ chunk, of, at: 0 }));
     while (left.length > 0) {
-      const now = left.slice(0, MAX_BATCH_PARTS);
-      const got = yield* this.#get(now.map(({ part }) => part));
+      const now = left.slice(0, MAX_BATCH_CHUNKS);
+      const got = yield* this.#get(now.map(({ chunk }) => chunk));
       const more: typeof left = [];
       for (const [i, { of, at }] of now.entries()) {
-        const { part, below } = got[i] as CheckedPart;
-        const { length } = tops[of] as SplitPart;
-        if (part.kind !== 'segment') {
+        const { chunk, below } = got[i] as CheckedChunk;
+        const { length } = tops[of] as SplitItemChunk;
+        if (chunk.kind !== 'segment') {
           let from = at;
-          for (const each of below as readonly SplitPart[]) {
-            more.push({ part: each, of, at: from });
+          for (const each of below as readonly SplitItemChunk[]) {
+            more.push({ chunk: each, of, at: from });
             from += each.length;
           }
-        } else if (part.bytes.length === length) {
-          items[of] = part.bytes;
+        } else if (chunk.bytes.length === length) {
+          items[of] = chunk.bytes;
         } else {
           items[of] ??= new Uint8Array(length);
-          items[of].set(part.bytes, at);
+          items[of].set(chunk.bytes, at);
         }
       }
-      left = [...more, ...left.slice(MAX_BATCH_PARTS)];
+      left = [...more, ...left.slice(MAX_BATCH_CHUNKS)];
     }
     return tops.map((top, of) => this.#joined(top, items[of] as Uint8Array));
   }
 
-  #joined(top: SplitPart, bytes: Uint8Array): SnapshotItem {
+  #joined(top: SplitItemChunk, bytes: Uint8Array): SnapshotItem {
     let item: SnapshotItem;
     try {
       item = joinedItem(bytes);
     } catch (error) {
-      throw new DamagedPart(top.name, (error as Error).message, error);
+      throw new DamagedChunk(top.name, (error as Error).message, error);
     }
     if (!mustSplit(item, this.#format))
-      throw new DamagedPart(top.name, 'an item is split although it is small enough');
+      throw new DamagedChunk(top.name, 'an item is split although it is small enough');
     return item;
   }
 
-  *#get(parts: readonly ExpectedPart[]): Walk<CheckedPart[]> {
-    const answer = yield { get: parts.map(({ name }) => name) };
-    return parts.map((expected, i) => {
+  *#get(chunks: readonly ExpectedChunk[]): Walk<CheckedChunk[]> {
+    const answer = yield { get: chunks.map(({ name }) => name) };
+    return chunks.map((expected, i) => {
       const bytes = answer?.[i] ?? null;
-      if (bytes === null) throw new DamagedPart(expected.name, 'it is missing');
-      return checkPart(bytes, expected, this.#format, this.#hasher);
+      if (bytes === null) throw new DamagedChunk(expected.name, 'it is missing');
+      return checkChunk(bytes, expected, this.#format, this.#hasher);
     });
   }
 }

@@ -7,7 +7,7 @@ import type { SessionTableHead } from './session-head.ts';
 import { headItem, sessionItem } from './session-items.ts';
 
 /** The inputs for a snapshot (capture) of the client session table. */
-export interface SessionCaptureParts {
+export interface SessionCaptureOptions {
   readonly head: SessionTableHead;
   /**
    * The snapshot's copy-on-write generation. A session of this generation or an earlier one has not changed since the snapshot was
@@ -28,7 +28,7 @@ export interface SessionCaptureParts {
 export class SessionCapture implements ItemSource {
   readonly era: number;
   readonly length: number;
-  readonly #deps: SessionCaptureParts;
+  readonly #deps: SessionCaptureOptions;
   /** The item index of each shard's first session, followed by the total length. */
   readonly #starts: readonly number[];
   /** For each session that has changed since the snapshot was taken, its state at the time of the snapshot. */
@@ -36,7 +36,7 @@ export class SessionCapture implements ItemSource {
   /** The most recently read shard, with its sorted keys. */
   #sorted: { readonly shard: number; readonly keys: readonly SessionKey[] } | null = null;
 
-  constructor(deps: SessionCaptureParts) {
+  constructor(deps: SessionCaptureOptions) {
     this.#deps = deps;
     this.era = deps.era;
     const starts = [1];

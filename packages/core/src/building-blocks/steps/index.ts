@@ -33,9 +33,18 @@ export {
   nextTurn,
   run,
   type Steps,
-  Stint,
-  type StintBounds,
+  TimeSlice,
+  type TimeSliceLimits,
   type Wait,
   yieldToForeground,
 } from './steps.ts';
 export { decodeText, encodeText } from './text-file.ts';
+
+// Former names, which earlier releases exported.
+
+export {
+  /** @deprecated Use `TimeSlice`. */
+  TimeSlice as Stint,
+  /** @deprecated Use `TimeSliceLimits`. */
+  type TimeSliceLimits as StintBounds,
+} from './steps.ts';

@@ -30,7 +30,7 @@ export function* yieldToForeground(clock: Clock, scheduler: Scheduler, workedMs:
 }
 
 /** The limits of one time slice. */
-export interface StintBounds {
+export interface TimeSliceLimits {
   /** The maximum duration in milliseconds. This limit works for any kind of work, and on a slow machine too. */
   readonly ms: number;
   /**
@@ -41,15 +41,15 @@ export interface StintBounds {
 }
 
 /** A time slice, which tracks when long work should yield to the event loop. */
-export class Stint {
+export class TimeSlice {
   readonly #clock: Pick<Clock, 'now'>;
   readonly #scheduler: Scheduler;
-  readonly #bounds: StintBounds;
+  readonly #bounds: TimeSliceLimits;
   #began: number;
   #left: number;
 
   /** Starts the first slice. */
-  constructor(clock: Pick<Clock, 'now'>, scheduler: Scheduler, bounds: StintBounds) {
+  constructor(clock: Pick<Clock, 'now'>, scheduler: Scheduler, bounds: TimeSliceLimits) {
     this.#clock = clock;
     this.#scheduler = scheduler;
     this.#bounds = bounds;

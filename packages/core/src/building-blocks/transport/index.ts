@@ -13,8 +13,8 @@ export type {
   TransportGroup,
 } from '../../contracts/transport/transport.ts';
 export { type BondLimits, DEFAULT_BOND_LIMITS } from './bonding/limits.ts';
-export { Switchboard, type SwitchboardParts } from './bonding/switchboard.ts';
-export { Acceptor, type AcceptorParts } from './handshake/acceptor.ts';
+export { Switchboard, type SwitchboardDeps } from './bonding/switchboard.ts';
+export { Acceptor, type AcceptorDeps } from './handshake/acceptor.ts';
 export {
   decodeHandshake,
   encodeHandshake,
@@ -33,5 +33,26 @@ export {
   type Prove,
   type Refuse,
 } from './handshake/messages.ts';
-export { type HandshakeStep, Opener, type OpenerParts, type Proven } from './handshake/opener.ts';
-export { BondRefused, type RefusalManner } from './refusals.ts';
+export { type HandshakeResult, type HandshakeStep, Opener, type OpenerDeps } from './handshake/opener.ts';
+export { BondRefused, type RefusalOptions } from './refusals.ts';
+
+// Former names, which earlier releases exported.
+
+export type {
+  /** @deprecated Use `SwitchboardDeps`. */
+  SwitchboardDeps as SwitchboardParts,
+} from './bonding/switchboard.ts';
+export type {
+  /** @deprecated Use `AcceptorDeps`. */
+  AcceptorDeps as AcceptorParts,
+} from './handshake/acceptor.ts';
+export type {
+  /** @deprecated Use `HandshakeResult`. */
+  HandshakeResult as Proven,
+  /** @deprecated Use `OpenerDeps`. */
+  OpenerDeps as OpenerParts,
+} from './handshake/opener.ts';
+export type {
+  /** @deprecated Use `RefusalOptions`. */
+  RefusalOptions as RefusalManner,
+} from './refusals.ts';

@@ -1,4 +1,4 @@
-import type { PartName } from '../storage/snapshot-store.ts';
+import type { ChunkName } from '../storage/snapshot-store.ts';
 import type { SnapshotItem, SnapshotSpan } from './state-machine.ts';
 
 /** The place of a key among the items of a view. */
@@ -25,7 +25,7 @@ export interface ItemChange {
  */
 export interface CheckpointView {
   /** The checkpoint's root hash, or null for the empty state with which a group starts. */
-  readonly root: PartName | null;
+  readonly root: ChunkName | null;
   /** The number of items. */
   readonly length: number;
   seek(key: Uint8Array): KeyPosition;
@@ -42,7 +42,7 @@ export interface CheckpointView {
    *
    * Returns null if this node no longer has that checkpoint, and during a repair, when the machine's own data cannot be trusted.
    */
-  changesSince(root: PartName | null): Iterable<ItemChange> | null;
+  changesSince(root: ChunkName | null): Iterable<ItemChange> | null;
   /** Lets the store delete the checkpoint's chunks. The view cannot be read afterwards. Further calls do nothing. */
   release(): void;
 }

@@ -3,25 +3,25 @@ import type { Cursor } from '../../vocabulary/cursor.ts';
 import type { PluginDescriptor } from '../descriptor.ts';
 import type { StoreCallback } from './log-store.ts';
 
-/** The name of a part, which is one chunk of a checkpoint: the SHA-256 of its bytes, in hex. */
-export type PartName = string & { readonly __brand: 'PartName' };
+/** The name of a chunk of a checkpoint: the SHA-256 of its bytes, in hex. */
+export type ChunkName = string & { readonly __brand: 'PartName' };
 
 /** Describes a complete checkpoint by its log position and the name of its root. */
 export interface Manifest {
   readonly anchor: Cursor;
-  readonly root: PartName;
-  /** The format version of the parts (chunks), taken from the checkpoint marker entry. */
+  readonly root: ChunkName;
+  /** The format version of the chunks, taken from the checkpoint marker entry. */
   readonly format: number;
-  /** The total size of all chunks (parts) reachable from the root. */
+  /** The total size of all chunks reachable from the root. */
   readonly bytes: number;
   /** True once a majority has reported this checkpoint's root hash. */
   readonly agreed: boolean;
 }
 
-/** Protects checkpoint parts (chunks) from garbage collection while they are in use. A lease expires unless it is renewed. */
+/** Protects checkpoint chunks from garbage collection while they are in use. A lease expires unless it is renewed. */
 export interface SnapshotLease {
   /** The root that the lease protects: see `SnapshotStore.lease`. */
-  readonly root: PartName | null;
+  readonly root: ChunkName | null;
   /** Extends the lease to `untilMs`. Called when the sync session has made progress. Does nothing after release or expiry. */
   renew(untilMs: number): void;
   /** Ends the lease. Called once, however the sync session ends. */
@@ -29,8 +29,8 @@ export interface SnapshotLease {
 }
 
 /**
- * Content-addressed storage for the chunks (parts) and manifests of checkpoints. It must be crash-safe: a manifest is written only after all its
- * parts are on disk, so every checkpoint found after a restart is complete. A corrupt part is detected by its hash when it is read. It then
+ * Content-addressed storage for the chunks and manifests of checkpoints. It must be crash-safe: a manifest is written only after all its
+ * chunks are on disk, so every checkpoint found after a restart is complete. A corrupt chunk is detected by its hash when it is read. It then
  * counts as missing, and can be put again.
  *
  * Only the group's runtime calls the store. Any number of calls may be in flight. They complete in any order and cannot be cancelled.
@@ -47,17 +47,17 @@ export interface SnapshotStore {
   /** Returns the manifests of all committed checkpoints that were not dropped, oldest first. May be called at any time. */
   manifests(): readonly Manifest[];
   /**
-   * Returns true if the chunk (part) is stored. The chunk may still be corrupt, which only reading detects. Called once for each chunk
+   * Returns true if the chunk is stored. The chunk may still be corrupt, which only reading detects. Called once for each chunk
    * while a lagging node works out which chunks it must fetch.
    */
-  has(name: PartName): boolean;
+  has(name: ChunkName): boolean;
   /**
-   * Reads a chunk (part), or gives null if it is missing or corrupt. The bytes may be a view into a shared buffer. Called for each part
-   * that is served or installed. A caller that needs many parts requests them in one event loop turn.
+   * Reads a chunk, or gives null if it is missing or corrupt. The bytes may be a view into a shared buffer. Called for each chunk
+   * that is served or installed. A caller that needs many chunks requests them in one event loop turn.
    */
-  get(name: PartName, done: StoreCallback<Uint8Array | null>): void;
+  get(name: ChunkName, done: StoreCallback<Uint8Array | null>): void;
   /**
-   * Reads a chunk (part) synchronously, and verifies it against its name. Returns null if the chunk is missing or corrupt. As after `get`,
+   * Reads a chunk synchronously, and verifies it against its name. Returns null if the chunk is missing or corrupt. As after `get`,
    * a corrupt chunk then counts as missing, and can be put again. The method never throws: a store that has failed or is closed returns
    * null. Otherwise, null while `has` stays true means a temporary failure, such as a lack of memory. A store that cannot read
    * synchronously omits the method.
@@ -65,36 +65,36 @@ export interface SnapshotStore {
    * It may be called at any time, and must find a chunk that garbage collection is moving. The store never changes the returned bytes
    * afterwards, so the caller may keep them. The caller must not change them either.
    */
-  getNow?(name: PartName): Uint8Array | null;
+  getNow?(name: ChunkName): Uint8Array | null;
   /**
-   * Stores a batch of chunks (parts). All are on disk when `done` reports success, and any subset may be after an error. Putting an existing part
+   * Stores a batch of chunks. All are on disk when `done` reports success, and any subset may be after an error. Putting an existing chunk
    * writes nothing. Fails with `STORAGE_CORRUPT`, storing nothing, if a name is not the hash of its bytes. Bytes that `isNameOf` has
    * verified need not be hashed again.
    *
-   * The caller does not modify the bytes until `done` is called, but may overwrite them afterwards. A store that keeps parts in memory must
+   * The caller does not modify the bytes until `done` is called, but may overwrite them afterwards. A store that keeps chunks in memory must
    * copy them.
    */
-  put(parts: ReadonlyMap<PartName, Uint8Array>, done: StoreCallback): void;
+  put(chunks: ReadonlyMap<ChunkName, Uint8Array>, done: StoreCallback): void;
   /**
-   * Records a checkpoint, durably when `done` reports success. Every chunk (part) that is reachable from the root must already be stored,
+   * Records a checkpoint, durably when `done` reports success. Every chunk that is reachable from the root must already be stored,
    * and protected by a manifest or
-   * a lease. Otherwise the call changes nothing and fails with `STORAGE_RANGE`, naming a missing part in `details.part`.
+   * a lease. Otherwise the call changes nothing and fails with `STORAGE_RANGE`, naming a missing chunk in `details.part`.
    *
    * Called once when a checkpoint is complete, and again when a majority has agreed on its root hash. The second call replaces the manifest
    * at the same index.
    */
   commit(manifest: Manifest, done: StoreCallback): void;
   /**
-   * Removes a checkpoint, durably when `done` reports success. Chunks (parts) that no manifest or lease reaches are garbage-collected
+   * Removes a checkpoint, durably when `done` reports success. Chunks that no manifest or lease reaches are garbage-collected
    * later. Does nothing if there is no checkpoint at the log position `anchor`.
    */
   drop(anchor: Cursor, done: StoreCallback): void;
   /**
-   * Protects the stored chunks (parts) reachable from `root` until `untilMs` on the monotonic clock. If `root` is null, protects every
-   * part put during the lease. A null root is needed while building a checkpoint, because the root is written last. Called once for each
+   * Protects the stored chunks reachable from `root` until `untilMs` on the monotonic clock. If `root` is null, protects every
+   * chunk put during the lease. A null root is needed while building a checkpoint, because the root is written last. Called once for each
    * sync session, and once for each checkpoint that is built.
    */
-  lease(root: PartName | null, untilMs: number): SnapshotLease;
+  lease(root: ChunkName | null, untilMs: number): SnapshotLease;
   /**
    * Registers a listener for the store's fatal error, whether or not a call has also reported it. If the store has already failed, the
    * listener is called in a later event loop turn. There is at most one listener. It is called at most once, and never after `close`.

@@ -58,7 +58,7 @@ export interface SyncContext<Machine extends AnyStateMachine, Message> {
   readonly bonds: readonly PeerIdentity[];
   readonly clock: Pick<Clock, 'now'>;
   readonly random: Pick<Random, 'next'>;
-  /** The hasher for verifying checkpoint chunks (parts). */
+  /** The hasher for verifying checkpoint chunks. */
   readonly hasher: Hasher;
   /** A warning with the same text and the same `peer` field is logged at most every ten seconds. */
   readonly logger: Logger;
@@ -113,6 +113,7 @@ export interface SyncProgress {
   readonly bytesDone: number;
   /** Null while it is not known. */
   readonly bytesTotal: number | null;
+  /** The number of chunks that this node already had. */
   readonly partsReused: number;
   /** The peers that the session is currently fetching from. */
   readonly peers: readonly PeerId[];
@@ -178,13 +179,13 @@ export interface SyncSessionContext<Machine extends AnyStateMachine, Message>
    */
   append(entries: readonly Entry[], done: StoreCallback): void;
   /**
-   * Replaces the state with a checkpoint in one durable step. A leader must have announced the checkpoint, and all its chunks (parts) must be in
+   * Replaces the state with a checkpoint in one durable step. A leader must have announced the checkpoint, and all its chunks must be in
    * `snapshots`. Afterwards `verified` is at the checkpoint's log position, or beyond it if the log already held the following entries.
    * Only one install may
    * be in flight. `done` is called once, but never after the session has ended.
    *
    * Errors:
-   * - `SYNC_REFUSED`. If `details.part` is set, that part is missing or corrupt: fetch it and install again.
+   * - `SYNC_REFUSED`. If `details.part` is set, that chunk is missing or corrupt: fetch it and install again.
    * - `STORAGE_FULL`, which ends the session.
    */
   install(anchor: Anchor, done: StoreCallback): void;

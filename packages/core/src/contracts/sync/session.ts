@@ -22,7 +22,7 @@ export interface SyncCost {
  * The context passed to a session's `close`. It lets the session notify peers that they can release the resources that they hold for
  * this session.
  */
-export interface SyncFarewell<Message> {
+export interface SyncCloseContext<Message> {
   /** Like the context's `sendTo`. It is valid only during `close`, and throws `CONTEXT_REVOKED` afterwards. */
   sendTo(peer: PeerId, message: Message): boolean;
 }
@@ -78,5 +78,5 @@ export interface SyncSession<Machine extends AnyStateMachine, Message> {
    * Called once, as the last call, however the session ends. The context is already revoked: use `farewell` to release resources that peers
    * hold for the session.
    */
-  close?(farewell: SyncFarewell<Message>): void;
+  close?(farewell: SyncCloseContext<Message>): void;
 }

@@ -1,11 +1,11 @@
 import type { Cursor } from '../../vocabulary/cursor.ts';
 import type { StoreCallback } from '../storage/log-store.ts';
-import type { Manifest, PartName, SnapshotLease, SnapshotStore } from '../storage/snapshot-store.ts';
+import type { ChunkName, Manifest, SnapshotLease, SnapshotStore } from '../storage/snapshot-store.ts';
 
 /** A checkpoint whose root hash a majority has agreed on. Only such a checkpoint may be installed. */
 export interface Anchor {
   readonly at: Cursor;
-  readonly root: PartName;
+  readonly root: ChunkName;
 }
 
 /**
@@ -13,17 +13,17 @@ export interface Anchor {
  * that provider or session. Callbacks never overlap other calls to the owner, and never come after the owner has ended.
  *
  * An owner may have at most 256 reads in flight and 16 live leases. More fail with `SYNC_REFUSED`. A lease lasts at most two minutes unless
- * it is renewed. When the owner ends, its leases are left to expire, so that the next session finds the chunks (parts) that were already fetched.
+ * it is renewed. When the owner ends, its leases are left to expire, so that the next session finds the chunks that were already fetched.
  */
 export interface SnapshotView {
   manifests(): readonly Manifest[];
-  has(name: PartName): boolean;
-  get(name: PartName, done: StoreCallback<Uint8Array | null>): void;
-  lease(root: PartName | null, untilMs: number): SnapshotLease;
+  has(name: ChunkName): boolean;
+  get(name: ChunkName, done: StoreCallback<Uint8Array | null>): void;
+  lease(root: ChunkName | null, untilMs: number): SnapshotLease;
 }
 
-/** A sync session's access to checkpoints. Besides reading, the session can store the chunks (parts) that it has fetched. */
+/** A sync session's access to checkpoints. Besides reading, the session can store the chunks that it has fetched. */
 export interface SnapshotWriter extends SnapshotView {
   /** Like {@link SnapshotStore.put}. At most 64 puts and 16 MiB may be in flight, though a single put may be larger. More are rejected. */
-  put(parts: ReadonlyMap<PartName, Uint8Array>, done: StoreCallback): void;
+  put(chunks: ReadonlyMap<ChunkName, Uint8Array>, done: StoreCallback): void;
 }

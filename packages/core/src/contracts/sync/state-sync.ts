@@ -2,7 +2,7 @@ import type { Codec } from '../../codec/codec.ts';
 import type { SmaltiError } from '../../errors/smalti-error.ts';
 import type { Entry } from '../../formats/entry.ts';
 import type { Cursor, Index } from '../../vocabulary/cursor.ts';
-import type { PartArchive } from '../archive/part-archive.ts';
+import type { ChunkArchive } from '../archive/chunk-archive.ts';
 import type { PluginDescriptor } from '../descriptor.ts';
 import type { StateMachine } from '../machine/state-machine.ts';
 import type { SyncContext, SyncSessionContext } from './contexts.ts';
@@ -78,10 +78,10 @@ export interface StateSync<Machine extends AnyStateMachine, Message> {
   ): StateSyncSession<Machine, Message>;
 
   /**
-   * Returns this strategy with a checkpoint archive as an additional source of chunks (parts). A node that has an archive calls it once
+   * Returns this strategy with a checkpoint archive as an additional source of chunks. A node that has an archive calls it once
    * at startup. The result must have the same name, signature and wire versions.
    */
-  withArchive?(archive: PartArchive): StateSync<Machine, Message>;
+  withArchive?(archive: ChunkArchive): StateSync<Machine, Message>;
 }
 
 /** An alias of {@link SyncProvider}, under the name that mosaik's state sync contract uses. */

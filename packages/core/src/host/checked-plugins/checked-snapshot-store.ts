@@ -12,8 +12,8 @@ import {
 import { MANIFEST } from '../../building-blocks/validation/stored-shapes.ts';
 import { checkDescriptor } from '../../contracts/descriptor.ts';
 import type {
+  ChunkName,
   Manifest,
-  PartName,
   SnapshotLease,
   SnapshotStore,
 } from '../../contracts/storage/snapshot-store.ts';
@@ -21,10 +21,10 @@ import { type GuardPorts, PluginGuard } from './plugin-guard.ts';
 import { type SlowCallPorts, SlowCalls } from './slow-calls.ts';
 import { StoreMethod, watchFaults } from './store-calls.ts';
 
-const PART = orNull(BYTES);
+const CHUNK = orNull(BYTES);
 const LEASE = fields({ release: FUNCTION });
 const NO_LEASE: SnapshotLease = { root: null, renew() {}, release() {} };
-const NO_PART = '0'.repeat(64) as PartName;
+const NO_CHUNK = '0'.repeat(64) as ChunkName;
 
 /**
  * Returns a snapshot store that calls `store` and checks all its results, as {@link checkedLogStore} does for a log store. It logs a
@@ -46,19 +46,19 @@ export function checkedSnapshotStore(store: SnapshotStore, ports: GuardPorts & S
   const [drop, close] = [method('drop'), method('close')];
   const manifests = guard.query(store, '', 'manifests', listOf(MANIFEST), (): readonly Manifest[] => []);
   const has = guard.query(store, '', 'has', ANYTHING, () => false);
-  const getNow = guard.query(store, '', 'getNow', PART, (): Uint8Array | null => null);
+  const getNow = guard.query(store, '', 'getNow', CHUNK, (): Uint8Array | null => null);
   const lease = guard.query(store, '', 'lease', LEASE, () => NO_LEASE);
   // A restore decides by these methods which checkpoints it drops, so wrong ones must be found before.
   manifests();
-  has(NO_PART);
+  has(NO_CHUNK);
   return {
     descriptor,
     ...(durable === undefined ? {} : { durable }),
     manifests,
     has,
-    get: (name, done) => get.call([name], done, (bytes, method) => withShape(bytes, PART, method, 'gave')),
+    get: (name, done) => get.call([name], done, (bytes, method) => withShape(bytes, CHUNK, method, 'gave')),
     ...(typeof store.getNow === 'function' ? { getNow } : {}),
-    put: (parts, done) => put.call([parts], done),
+    put: (chunks, done) => put.call([chunks], done),
     commit: (manifest, done) => commit.call([manifest], done),
     drop: (anchor, done) => drop.call([anchor], done),
     lease(root, untilMs) {

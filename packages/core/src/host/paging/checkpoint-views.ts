@@ -1,4 +1,4 @@
-import { DamagedPart } from '../../building-blocks/checkpoint/damaged-part.ts';
+import { DamagedChunk } from '../../building-blocks/checkpoint/damaged-chunk.ts';
 import { type CheckpointFormat, DEFAULT_CHECKPOINT_FORMAT } from '../../building-blocks/checkpoint/format.ts';
 import type { Subtree } from '../../building-blocks/checkpoint/outline.ts';
 import type { CheckpointRoot } from '../../building-blocks/checkpoint/root.ts';
@@ -8,7 +8,7 @@ import { openRoot } from '../../building-blocks/checkpoint/verify.ts';
 import { describeType, isBytes } from '../../building-blocks/validation/returned-values.ts';
 import type { CheckpointView, ItemChange, KeyPosition } from '../../contracts/machine/checkpoint-view.ts';
 import type { SnapshotItem, SnapshotSpan } from '../../contracts/machine/state-machine.ts';
-import type { PartName, SnapshotLease, SnapshotStore } from '../../contracts/storage/snapshot-store.ts';
+import type { ChunkName, SnapshotLease, SnapshotStore } from '../../contracts/storage/snapshot-store.ts';
 import type { Hasher } from '../../ports/hasher.ts';
 import { ChunkCache } from './chunk-cache.ts';
 import { StoredSubtree } from './stored-subtree.ts';
@@ -27,7 +27,7 @@ export interface CheckpointViewsDeps {
 
 /** A checkpoint whose chunks are all in the store. */
 export interface StoredCheckpoint {
-  readonly name: PartName;
+  readonly name: ChunkName;
   readonly root: CheckpointRoot;
 }
 
@@ -40,7 +40,7 @@ export class CheckpointViews {
   readonly #deps: CheckpointViewsDeps;
   readonly #source: ChunkSource;
   readonly #open = new Set<StoredView>();
-  #damage: DamagedPart | null = null;
+  #damage: DamagedChunk | null = null;
   #coldReads = 0;
 
   constructor(deps: CheckpointViewsDeps) {
@@ -57,7 +57,7 @@ export class CheckpointViews {
   }
 
   /** The last failed read since {@link repair}, or null. While it is set, the state that the views belong to cannot be trusted. */
-  get damage(): DamagedPart | null {
+  get damage(): DamagedChunk | null {
     return this.#damage;
   }
 
@@ -72,7 +72,7 @@ export class CheckpointViews {
   }
 
   /** Records that a chunk of the state is damaged or missing. */
-  report(error: DamagedPart): void {
+  report(error: DamagedChunk): void {
     this.#damage = error;
     this.onDamage();
   }
@@ -96,12 +96,12 @@ export class CheckpointViews {
   }
 
   /** Reads a checkpoint's root. Returns null if that chunk is missing or damaged, which is not recorded as damage. */
-  find(name: PartName): StoredCheckpoint | null {
+  find(name: ChunkName): StoredCheckpoint | null {
     const bytes = this.#source.read(name);
     try {
       return bytes === null ? null : { name, root: openRoot(name, bytes, this.#deps.hasher) };
     } catch (error) {
-      if (error instanceof DamagedPart) return null;
+      if (error instanceof DamagedChunk) return null;
       throw error;
     }
   }
@@ -126,9 +126,9 @@ export class CheckpointViews {
   }
 
   /** Returns the tree of a checkpoint that is known to be complete, or null. */
-  #earlier(name: PartName | null): StoredTree | null {
+  #earlier(name: ChunkName | null): StoredTree | null {
     if (name === null) return this.#treeOf(null);
-    const isKept = ({ root }: { readonly root: PartName | null }): boolean => root === name;
+    const isKept = ({ root }: { readonly root: ChunkName | null }): boolean => root === name;
     const found = [...this.#deps.store.manifests(), ...this.#open].some(isKept) ? this.find(name) : null;
     return found === null ? null : this.#treeOf(found.root);
   }
@@ -140,14 +140,14 @@ export class CheckpointViews {
 }
 
 interface ViewOwner {
-  lease(root: PartName): SnapshotLease;
-  earlier(root: PartName | null): StoredTree | null;
-  failed(error: DamagedPart): void;
+  lease(root: ChunkName): SnapshotLease;
+  earlier(root: ChunkName | null): StoredTree | null;
+  failed(error: DamagedChunk): void;
   released(): void;
 }
 
 class StoredView implements CheckpointView, StoredBase {
-  readonly root: PartName | null;
+  readonly root: ChunkName | null;
   readonly length: number;
   readonly format: CheckpointFormat;
   readonly time: number;
@@ -191,7 +191,7 @@ class StoredView implements CheckpointView, StoredBase {
     return new StoredSubtree(tree, tree.top as NodeRef);
   }
 
-  changesSince(root: PartName | null): Iterable<ItemChange> | null {
+  changesSince(root: ChunkName | null): Iterable<ItemChange> | null {
     this.#readable();
     const earlier = this.#owner.earlier(root);
     return earlier === null ? null : this.#changes(earlier, this.#lease(root));
@@ -218,7 +218,7 @@ class StoredView implements CheckpointView, StoredBase {
     }
   }
 
-  #lease(root: PartName | null): SnapshotLease | null {
+  #lease(root: ChunkName | null): SnapshotLease | null {
     const lease = root === null ? null : this.#owner.lease(root);
     if (lease !== null) this.#leases.add(lease);
     return lease;
@@ -230,8 +230,8 @@ class StoredView implements CheckpointView, StoredBase {
     try {
       return read(tree);
     } catch (error) {
-      if (!(error instanceof DamagedPart))
-        this.#owner.failed(new DamagedPart(this.root as PartName, String(error), error));
+      if (!(error instanceof DamagedChunk))
+        this.#owner.failed(new DamagedChunk(this.root as ChunkName, String(error), error));
       throw error;
     }
   }

@@ -1,10 +1,10 @@
-import type { PartName } from '../../contracts/storage/snapshot-store.ts';
+import type { ChunkName } from '../../contracts/storage/snapshot-store.ts';
 
 /** A value that would take more than this share of the cache is not kept, because it would evict too many others. */
 const MAX_VALUE_SHARE = 1 / 4;
 
 interface Slot<T> {
-  readonly name: PartName;
+  readonly name: ChunkName;
   readonly value: T;
   bytes: number;
   older: Slot<T> | null;
@@ -14,7 +14,7 @@ interface Slot<T> {
 /** Keeps decoded chunks up to a total size, and evicts the least recently used. */
 export class ChunkCache<T> {
   readonly #maxBytes: number;
-  readonly #slots = new Map<PartName, Slot<T>>();
+  readonly #slots = new Map<ChunkName, Slot<T>>();
   #oldest: Slot<T> | null = null;
   #newest: Slot<T> | null = null;
   #bytes = 0;
@@ -28,7 +28,7 @@ export class ChunkCache<T> {
     return this.#bytes;
   }
 
-  get(name: PartName): T | undefined {
+  get(name: ChunkName): T | undefined {
     const slot = this.#slots.get(name);
     if (slot === undefined) return undefined;
     this.#unlink(slot);
@@ -37,7 +37,7 @@ export class ChunkCache<T> {
   }
 
   /** Adds a value that is not cached yet. */
-  add(name: PartName, value: T, bytes: number): void {
+  add(name: ChunkName, value: T, bytes: number): void {
     if (bytes > this.#maxBytes * MAX_VALUE_SHARE) return;
     const slot = { name, value, bytes: 0, older: null, newer: null };
     this.#slots.set(name, slot);
@@ -46,7 +46,7 @@ export class ChunkCache<T> {
   }
 
   /** Records that `value` uses `bytes` more memory. Does nothing if that value is not cached. */
-  grow(name: PartName, value: T, bytes: number): void {
+  grow(name: ChunkName, value: T, bytes: number): void {
     const slot = this.#slots.get(name);
     if (slot === undefined || slot.value !== value) return;
     slot.bytes += bytes;

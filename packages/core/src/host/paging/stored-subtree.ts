@@ -1,6 +1,6 @@
+import { childBytes } from '../../building-blocks/checkpoint/chunk-codec.ts';
 import { Outline, type Subtree } from '../../building-blocks/checkpoint/outline.ts';
-import { childBytes } from '../../building-blocks/checkpoint/part-codec.ts';
-import type { PartName } from '../../contracts/storage/snapshot-store.ts';
+import type { ChunkName } from '../../contracts/storage/snapshot-store.ts';
 import type { InnerNode, NodeRef, StoredTree } from './stored-tree.ts';
 
 /** The size of an inner node's header, and the maximum size of its entry for one child, in bytes. */
@@ -9,7 +9,7 @@ const MAX_CHILD_BYTES = 48;
 
 /** A subtree of a stored checkpoint, for a cutter to reuse. The CRC and the lookahead are not stored, so they are derived on demand. */
 export class StoredSubtree implements Subtree {
-  readonly name: PartName;
+  readonly name: ChunkName;
   readonly items: number;
   readonly bytes: number;
   readonly level: number;

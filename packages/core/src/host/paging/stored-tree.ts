@@ -1,16 +1,16 @@
-import { DamagedPart } from '../../building-blocks/checkpoint/damaged-part.ts';
-import {
-  type CheckedPart,
-  checkPart,
-  type ExpectedPart,
-} from '../../building-blocks/checkpoint/expected-part.ts';
-import type { CheckpointFormat } from '../../building-blocks/checkpoint/format.ts';
 import type {
   InlineEntry,
   Leaf,
   LeafEntry,
   SplitEntry,
-} from '../../building-blocks/checkpoint/part-codec.ts';
+} from '../../building-blocks/checkpoint/chunk-codec.ts';
+import { DamagedChunk } from '../../building-blocks/checkpoint/damaged-chunk.ts';
+import {
+  type CheckedChunk,
+  checkChunk,
+  type ExpectedChunk,
+} from '../../building-blocks/checkpoint/expected-chunk.ts';
+import type { CheckpointFormat } from '../../building-blocks/checkpoint/format.ts';
 import { joinedItem } from '../../building-blocks/checkpoint/split-item.ts';
 import type { Tree } from '../../building-blocks/checkpoint/tree-builder.ts';
 import { ByteReader } from '../../codec/byte-reader.ts';
@@ -18,7 +18,7 @@ import { ByteWriter } from '../../codec/byte-writer.ts';
 import { compareBytes } from '../../codec/compare-bytes.ts';
 import type { KeyPosition } from '../../contracts/machine/checkpoint-view.ts';
 import type { SnapshotItem } from '../../contracts/machine/state-machine.ts';
-import type { PartName } from '../../contracts/storage/snapshot-store.ts';
+import type { ChunkName } from '../../contracts/storage/snapshot-store.ts';
 import type { Hasher } from '../../ports/hasher.ts';
 import type { ChunkCache } from './chunk-cache.ts';
 
@@ -31,10 +31,10 @@ const KEY_COST = 224;
 const KEY_LENGTH_BYTES = 4;
 
 /** A parent's description of a leaf or an inner node. */
-export type NodeRef = Extract<ExpectedPart, { readonly kind: 'node' }>;
+export type NodeRef = Extract<ExpectedChunk, { readonly kind: 'node' }>;
 
 interface DecodedNode {
-  readonly name: PartName;
+  readonly name: ChunkName;
   readonly level: number;
   /** The size of the chunk, in bytes. */
   readonly size: number;
@@ -59,12 +59,12 @@ export interface ChunkSource {
   readonly hasher: Hasher;
   readonly cache: ChunkCache<TreeNode | InlineEntry>;
   /** Returns null if the chunk is missing. */
-  read(name: PartName): Uint8Array | null;
+  read(name: ChunkName): Uint8Array | null;
   /** Called before the error is thrown. */
-  damaged(error: DamagedPart): void;
+  damaged(error: DamagedChunk): void;
 }
 
-/** Reads a Merkle tree on demand. Every chunk is verified against its parent, and every method that reads can throw {@link DamagedPart}. */
+/** Reads a Merkle tree on demand. Every chunk is verified against its parent, and every method that reads can throw {@link DamagedChunk}. */
 export class StoredTree {
   readonly format: CheckpointFormat;
   readonly length: number;
@@ -142,10 +142,10 @@ export class StoredTree {
     const cached = cache.get(name) as TreeNode | undefined;
     if (cached !== undefined) return cached;
     if (!keepsLeaf && this.#scanned?.name === name) return this.#scanned;
-    const { part, below, size } = this.#read(ref);
-    if (part.kind === 'leaf') {
-      const node = { name, level: 0, size, keys: [], leaf: part };
-      const bytes = VALUE_COST + size + ENTRY_COST * part.items + CHILD_COST * below.length;
+    const { chunk, below, size } = this.#read(ref);
+    if (chunk.kind === 'leaf') {
+      const node = { name, level: 0, size, keys: [], leaf: chunk };
+      const bytes = VALUE_COST + size + ENTRY_COST * chunk.items + CHILD_COST * below.length;
       if (keepsLeaf) cache.add(name, node, bytes);
       else this.#scanned = node;
       return node;
@@ -214,9 +214,9 @@ export class StoredTree {
     return this.#decoded(entry, () => joinedItem(writer.finish()).key);
   }
 
-  *#segments(expected: ExpectedPart): Generator<Uint8Array, void> {
-    const { part, below } = this.#read(expected);
-    if (part.kind === 'segment') yield part.bytes;
+  *#segments(expected: ExpectedChunk): Generator<Uint8Array, void> {
+    const { chunk, below } = this.#read(expected);
+    if (chunk.kind === 'segment') yield chunk.bytes;
     for (const child of below) yield* this.#segments(child);
   }
 
@@ -224,24 +224,24 @@ export class StoredTree {
     try {
       return decode();
     } catch (error) {
-      return this.#fail(new DamagedPart(top, (error as Error).message, error));
+      return this.#fail(new DamagedChunk(top, (error as Error).message, error));
     }
   }
 
-  #read(expected: ExpectedPart): CheckedPart & { readonly size: number } {
+  #read(expected: ExpectedChunk): CheckedChunk & { readonly size: number } {
     const found = this.#source.read(expected.name);
-    if (found === null) return this.#fail(new DamagedPart(expected.name, 'it is missing or damaged'));
+    if (found === null) return this.#fail(new DamagedChunk(expected.name, 'it is missing or damaged'));
     // A cached view of a larger buffer would hold memory that the cache does not count.
     const bytes = found.buffer.byteLength > found.length ? new Uint8Array(found) : found;
     try {
-      return { ...checkPart(bytes, expected, this.format, this.#source.hasher), size: bytes.length };
+      return { ...checkChunk(bytes, expected, this.format, this.#source.hasher), size: bytes.length };
     } catch (error) {
-      if (error instanceof DamagedPart) this.#fail(error);
+      if (error instanceof DamagedChunk) this.#fail(error);
       throw error;
     }
   }
 
-  #fail(error: DamagedPart): never {
+  #fail(error: DamagedChunk): never {
     this.#source.damaged(error);
     throw error;
   }

@@ -1,4 +1,4 @@
-import type { LeafEntry } from '../../building-blocks/checkpoint/part-codec.ts';
+import type { LeafEntry } from '../../building-blocks/checkpoint/chunk-codec.ts';
 import { compareBytes } from '../../codec/compare-bytes.ts';
 import type { ItemChange } from '../../contracts/machine/checkpoint-view.ts';
 import type { SnapshotItem } from '../../contracts/machine/state-machine.ts';

@@ -14,7 +14,7 @@ const CACHE_FULL = error('ERR the script cache is full: remove unused scripts wi
  * The error that is returned if a script's effects were computed for one log index and time, but logged at another. Such effects change
  * nothing.
  */
-export const MISPLACED = error(
+export const MISPLACED_EFFECTS = error(
   'ERR the effects of the script were computed for another log entry, and were discarded',
 );
 

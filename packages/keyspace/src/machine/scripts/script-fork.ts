@@ -6,8 +6,8 @@ import type { KvCommand, KvStep } from '../types.ts';
 import { ScriptAborted, type ScriptEngine, ScriptOverLimit } from './engine.ts';
 import type { ScriptEffects, ScriptRequest } from './operations.ts';
 import type { ScriptPreparerDeps } from './preparer.ts';
-import { type ScriptLimits, ScriptRun, type ScriptSurroundings } from './script-run.ts';
-import { TimeSlice } from './time-slice.ts';
+import { type ScriptLimits, ScriptRun, type ScriptServices } from './script-run.ts';
+import { ScriptTimeSlice } from './time-slice.ts';
 
 /** The limits of a script that did not come through a gateway. */
 const DEFAULT_LIMITS: KvLimits = { work: 400_000, allowance: 2 ** 48, spent: 0, spare: 0 };
@@ -29,7 +29,7 @@ export class ScriptFork {
   readonly #deps: ScriptPreparerDeps;
   readonly #engine: ScriptEngine;
   readonly #limits: ForkLimits;
-  readonly #surroundings: ScriptSurroundings;
+  readonly #surroundings: ScriptServices;
   readonly #releases: (() => void)[] = [];
   /** The hash of the script that has started last. */
   #sha = '';
@@ -101,7 +101,7 @@ export class ScriptFork {
   *prepareSlowly(command: KvCommand, context: ApplyContext): Generator<void, KvCommand> {
     if (this.#limits.maxMs === 0) return refusal(command, context, WAITED_TOO_LONG);
     const deps = this.#deps;
-    const slice = new TimeSlice(deps);
+    const slice = new ScriptTimeSlice(deps);
     const slices = this.#slices(command, context, slice);
     deps.ranSlowly?.();
     try {
@@ -120,7 +120,7 @@ export class ScriptFork {
     this.machine.release();
   }
 
-  *#slices(command: KvCommand, context: ApplyContext, slice: TimeSlice): Generator<void, KvCommand> {
+  *#slices(command: KvCommand, context: ApplyContext, slice: ScriptTimeSlice): Generator<void, KvCommand> {
     const engine = this.#engine.pausable?.(() => slice.isOver);
     const { maxMs, inlineMs = maxMs } = this.#limits;
     // A large transaction is slow whatever its scripts do, so it can reach an engine that cannot pause.

@@ -6,7 +6,7 @@ import { LOGGED_MESSAGES_SINCE } from '../../types/keys/publish.ts';
 import { Budget, type KvLimits, OUT_OF_MEMORY, TOO_MUCH_WORK } from '../budget.ts';
 import { demandsOf } from '../demands.ts';
 import type { KvMachine } from '../machine.ts';
-import { isQueryNumber, operationBytes, operationOf } from '../operations.ts';
+import { isQueryOpcode, operationBytes, operationOf } from '../operations.ts';
 import type { KvStep } from '../types.ts';
 import { cachedScript, scriptBytes } from './cache.ts';
 import {
@@ -59,7 +59,7 @@ export interface ScriptLimits extends KvLimits {
 }
 
 /** The services of the leader's process that scripts use. */
-export interface ScriptSurroundings {
+export interface ScriptServices {
   receiversOf(message: ScriptMessage): number;
   /** Returns the group time in microseconds: see {@link ScriptHost.microseconds}. */
   microseconds(): number;
@@ -79,14 +79,14 @@ export class ScriptRun implements ScriptHost {
   readonly #limits: ScriptLimits;
   readonly #steps: KvStep[] = [];
   readonly #messages: ScriptEffects['messages'][number][] = [];
-  readonly #surroundings: ScriptSurroundings;
+  readonly #surroundings: ScriptServices;
   #memoryBefore: number;
   /** The maximum net growth of the state, in bytes, measured when the script ends. */
   readonly #allowance: number;
   /** True once a write has succeeded. As in Redis, a write that changed nothing counts. */
   #hasWritten = false;
 
-  constructor(target: ScriptTarget, limits: ScriptLimits, surroundings: ScriptSurroundings) {
+  constructor(target: ScriptTarget, limits: ScriptLimits, surroundings: ScriptServices) {
     this.#surroundings = surroundings;
     this.machine = target.machine;
     this.#target = target;
@@ -148,7 +148,7 @@ export class ScriptRun implements ScriptHost {
   }
 
   run(step: KvStep): KvResult {
-    const isWrite = !isQueryNumber(operationOf(step.op).number);
+    const isWrite = !isQueryOpcode(operationOf(step.op).number);
     const { bytes, elements, dependsOnState } = demandsOf(step as Parameters<typeof demandsOf>[0]);
     // As in Redis, a script gets a catchable out-of-memory error only if it has not written yet.
     if (bytes > 0 && this.isFull && !this.#hasWritten) return OUT_OF_MEMORY;

@@ -6,7 +6,7 @@ const SLICE_MS = 20;
 const CHECKS_UNTIL_PAUSE = 4;
 
 /** The current time slice of a slow command. */
-export class TimeSlice {
+export class ScriptTimeSlice {
   readonly #clock: { now(): number };
   #beganAt = 0;
   #lateChecks = 0;

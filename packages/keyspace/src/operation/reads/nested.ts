@@ -18,7 +18,7 @@ export const Tag = Object.freeze({
   key: 'k',
   integer: ':',
   text: '$',
-  /** An entry of a stream: see `entryIn`. */
+  /** An entry of a stream: see `decodeStreamEntry`. */
   entry: 'e',
   noArray: 'N',
   /** An error that was found only while computing the result. The result then has no other token. */

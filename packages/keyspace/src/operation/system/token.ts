@@ -16,7 +16,7 @@ const HIGHEST_OF_TIME = 2 ** 52;
 export const TOKEN_BYTES = 8;
 
 /** Encodes a token, from 0 to 2^53 - 1, as eight characters. */
-export function tokenText(token: number): string {
+export function encodeToken(token: number): string {
   let text = '';
   for (let at = 0, rest = token; at < TOKEN_BYTES; at++, rest = Math.floor(rest / 256))
     text += String.fromCharCode(rest % 256);
@@ -24,7 +24,7 @@ export function tokenText(token: number): string {
 }
 
 /** Decodes the token at the start of a record. */
-export function tokenIn(text: string): number {
+export function decodeToken(text: string): number {
   let token = 0;
   for (let at = TOKEN_BYTES - 1; at >= 0; at--) token = token * 256 + text.charCodeAt(at);
   return token;
@@ -41,9 +41,9 @@ export function newToken(system: Database, count = 1): number {
   let token = 0;
   system.change(LAST_KEY, 'hash', (kept) => {
     const last = kept.get(LAST_FIELD);
-    const next = last === undefined ? 1 : tokenIn(textOf(last)) + 1;
+    const next = last === undefined ? 1 : decodeToken(textOf(last)) + 1;
     token = Math.max(next, Math.min(system.time * 1_000, HIGHEST_OF_TIME));
-    kept.set(LAST_FIELD, tokenText(token + count - 1));
+    kept.set(LAST_FIELD, encodeToken(token + count - 1));
     return OK;
   });
   return token;

@@ -1,6 +1,6 @@
 import { expiryOf, type KvItem, textOf } from '../values/item.ts';
 import { entryBytes } from './collection.ts';
-import { expiryIn, expiryText } from './number-text.ts';
+import { decodeExpiry, encodeExpiry } from './number-text.ts';
 import type { Entries, Entry, Pair } from './types.ts';
 
 /** Numbers below this take one character, with the top bit clear. Larger ones, up to 16,383, take two. */
@@ -170,7 +170,7 @@ export class FewEntries implements Entries {
     const from = value + widthOf(number);
     const end = from + (number >> 1);
     const kept = text.slice(from, end);
-    return (number & 1) === 0 ? kept : { value: kept, at: expiryIn(text, end) };
+    return (number & 1) === 0 ? kept : { value: kept, at: decodeExpiry(text, end) };
   }
 }
 
@@ -197,7 +197,7 @@ function entryText(member: string, item: KvItem): string {
   const at = expiryOf(item);
   const entry =
     numberText(member.length) + member + numberText(2 * text.length + (at === null ? 0 : 1)) + text;
-  return at === null ? entry : entry + expiryText(at);
+  return at === null ? entry : entry + encodeExpiry(at);
 }
 
 function numberText(number: number): string {

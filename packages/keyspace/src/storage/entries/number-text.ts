@@ -29,37 +29,37 @@ function characters(high: number, low: number): string {
 }
 
 /** Encodes a score as the 8 characters that a sorted set stores before the member's value. The encoding is lossless, even for -0. */
-export function scoreText(score: number): string {
+export function encodeScore(score: number): string {
   view.setFloat64(0, score, true);
   return characters(view.getUint32(0), view.getUint32(4));
 }
 
 /** Encodes a safe integer of at least 0 as eight big-endian characters. */
-export function naturalText(value: number): string {
+export function encodeUint64(value: number): string {
   return characters(Math.floor(value / 2 ** 32), value >>> 0);
 }
 
 /** Decodes the eight big-endian characters at offset `from`. The result is not a safe integer if their value is not. */
-export function naturalIn(text: string, from: number): number {
+export function decodeUint64(text: string, from: number): number {
   let value = 0;
   for (let at = from; at < from + 8; at++) value = value * 256 + text.charCodeAt(at);
   return value;
 }
 
 /** Encodes an expiry time as eight characters. */
-export function expiryText(at: KvInteger): string {
+export function encodeExpiry(at: KvInteger): string {
   view.setBigInt64(0, BigInt(at));
   return characters(view.getUint32(0), view.getUint32(4));
 }
 
 /** Decodes the expiry time from the eight characters at offset `from`. */
-export function expiryIn(text: string, from: number): KvInteger {
+export function decodeExpiry(text: string, from: number): KvInteger {
   for (let at = 0; at < 8; at++) view.setUint8(at, text.charCodeAt(from + at));
   return compact(view.getBigInt64(0));
 }
 
 /** Decodes the score at the start of a sorted set's stored value. */
-export function scoreOf(text: string): number {
+export function decodeScore(text: string): number {
   for (let at = 0; at < 8; at++) view.setUint8(at, text.charCodeAt(at));
   return view.getFloat64(0, true);
 }

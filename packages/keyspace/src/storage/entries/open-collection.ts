@@ -14,7 +14,7 @@ const FEW_BYTES = 1024;
 export const COPIED_BYTES = 256;
 
 /** Returns false if the key has expired, or if all fields of the hash have expired. */
-export function isThere(collection: Collection, time: number): boolean {
+export function isUnexpired(collection: Collection, time: number): boolean {
   const { at, nextExpiry, type } = collection;
   if (at !== null && at <= time) return false;
   return nextExpiry === null || nextExpiry > time || new OpenCollection(type, collection, time, {}).size > 0;

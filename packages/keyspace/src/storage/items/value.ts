@@ -4,24 +4,24 @@ import { expiryOf, type KvItem, textOf } from '../values/item.ts';
 import { Latin1Reader, Latin1Writer, latin1Of } from '../values/latin1-bytes.ts';
 
 /** The first byte of an encoded value says whether it has an expiry. */
-export const LASTS = 0;
+export const NO_EXPIRY = 0;
 export const EXPIRES = 1;
 /** The size of a value's header, without and with an expiry. */
-export const LASTS_HEAD = 1;
+export const NO_EXPIRY_HEAD = 1;
 export const EXPIRES_HEAD = 9;
 
 /** Builds a snapshot item for a string with an optional expiry. */
 export function textItem(prefix: string, key: string, item: KvItem): SnapshotItem {
   const text = textOf(item);
   const at = expiryOf(item);
-  const writer = new Latin1Writer((at === null ? 1 : 9) + text.length).u8(at === null ? LASTS : EXPIRES);
+  const writer = new Latin1Writer((at === null ? 1 : 9) + text.length).u8(at === null ? NO_EXPIRY : EXPIRES);
   if (at !== null) writer.i64(BigInt(at));
   return { key: concatLatin1(prefix, key), value: writer.raw(text).finish() };
 }
 
 /** @throws DecodeError */
 export function decodeText(bytes: Uint8Array): KvItem {
-  if (bytes[0] === LASTS) return latin1Of(bytes, 1);
+  if (bytes[0] === NO_EXPIRY) return latin1Of(bytes, 1);
   const reader = new Latin1Reader(bytes);
   const at = readExpiry(reader);
   if (at === null) throw new DecodeError('invalid value', 0);
@@ -47,7 +47,7 @@ export function currentValue({ valueBytes, valueFrom, valueTo }: ItemCursor): Ui
 export function currentExpiry(item: ItemCursor): KvInteger | null {
   const { valueBytes: bytes, valueFrom: from } = item;
   const length = item.valueTo - from;
-  if (length >= LASTS_HEAD && bytes[from] === LASTS) return null;
+  if (length >= NO_EXPIRY_HEAD && bytes[from] === NO_EXPIRY) return null;
   // A time below 2^48 is exact as a number, and needs no reader.
   if (length < EXPIRES_HEAD || bytes[from] !== EXPIRES || bytes[from + 7] !== 0 || bytes[from + 8] !== 0)
     return readExpiry(new Latin1Reader(currentValue(item)));
@@ -61,7 +61,7 @@ export function readExpiry(reader: Latin1Reader): KvInteger | null {
   const form = reader.u8();
   if (form > EXPIRES) throw new DecodeError('invalid value', 0);
   // Use the state machine's canonical form for integers: a `number` if the value fits exactly, and otherwise a `bigint`.
-  return form === LASTS ? null : compact(reader.i64());
+  return form === NO_EXPIRY ? null : compact(reader.i64());
 }
 
 /** Concatenates two latin1 strings into bytes. */

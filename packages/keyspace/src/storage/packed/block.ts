@@ -1,9 +1,15 @@
 import type { ItemCursor, SnapshotItem, SnapshotSpan } from '@smalti/core';
-import { EXPIRES, EXPIRES_HEAD, LASTS, LASTS_HEAD, textItem } from '../items/value.ts';
+import { EXPIRES, EXPIRES_HEAD, NO_EXPIRY, NO_EXPIRY_HEAD, textItem } from '../items/value.ts';
 import type { Generation } from '../tree/index.ts';
 import { compact, type KvInteger } from '../values/integer.ts';
 import { expiryOf, type KvItem, LONG_TEXT, textOf } from '../values/item.ts';
-import { type HostBuffer, lastingBytes, latin1Of, passingBytes, writeText } from '../values/latin1-bytes.ts';
+import {
+  allocatePooled,
+  allocateUnpooled,
+  type HostBuffer,
+  latin1Of,
+  writeText,
+} from '../values/latin1-bytes.ts';
 
 /** The maximum number of entries in a block. */
 const MAX_BLOCK_ENTRIES = 64;
@@ -75,7 +81,7 @@ export class Block {
    */
   constructor(generation: Generation, room = 0, other: Block | null = null) {
     this.era = generation;
-    this.#bytes = other === null ? lastingBytes(room) : other.#bytes;
+    this.#bytes = other === null ? allocateUnpooled(room) : other.#bytes;
     this.#places = other === null ? new Uint32Array(HEADS + MAX_BLOCK_ENTRIES) : other.#places;
   }
 
@@ -179,7 +185,7 @@ export class Block {
     const newer = this.#newerAt(i);
     if (newer !== undefined) return expiryOf(newer);
     const from = this.#valueFrom(i);
-    return this.#bytes[from] === LASTS ? null : compact(this.#bytes.readBigInt64LE(from + 1));
+    return this.#bytes[from] === NO_EXPIRY ? null : compact(this.#bytes.readBigInt64LE(from + 1));
   }
 
   /** Returns the length of the entry's value. */
@@ -192,7 +198,7 @@ export class Block {
   /** Appends the entries from `first` up to, but excluding, `last` as snapshot items. The items are copies, unaffected by later writes. */
   addItems(first: number, last: number, found: SnapshotItem[]): void {
     const [start, stop] = [this.#from(first), this.#from(last)];
-    const bytes = passingBytes(stop - start);
+    const bytes = allocatePooled(stop - start);
     this.#bytes.copy(bytes, 0, start, stop);
     const { buffer } = bytes;
     const shift = bytes.byteOffset - start;
@@ -367,7 +373,7 @@ export class Block {
     for (let each = newer; each !== null; each = each.before) {
       need += Math.max(0, valueBytes(each.item) - this.#from(each.at + 1) + this.#valueFrom(each.at));
     }
-    const bytes = lastingBytes(need);
+    const bytes = allocateUnpooled(need);
     this.#bytes.copy(bytes, 0, 0, used);
     this.#bytes = bytes;
     this.#places = this.#places.slice();
@@ -392,7 +398,7 @@ export class Block {
 
   #textFrom(i: number): number {
     const from = this.#valueFrom(i);
-    return from + (this.#bytes[from] === LASTS ? LASTS_HEAD : EXPIRES_HEAD);
+    return from + (this.#bytes[from] === NO_EXPIRY ? NO_EXPIRY_HEAD : EXPIRES_HEAD);
   }
 
   /** Returns how many characters of the common prefix the key matches. */
@@ -472,7 +478,7 @@ export class Block {
       if (from < used) this.#bytes.copyWithin(from + by, from, used);
       return;
     }
-    const moved = lastingBytes(need + (need >> 3));
+    const moved = allocateUnpooled(need + (need >> 3));
     this.#bytes.copy(moved, 0, 0, Math.min(from, from + by));
     this.#bytes.copy(moved, from + by, from, used);
     this.#bytes = moved;
@@ -483,10 +489,10 @@ export class Block {
     const [text, at] = [textOf(item), expiryOf(item)];
     const from = this.#valueFrom(i);
     const bytes = this.#bytes;
-    bytes[from] = at === null ? LASTS : EXPIRES;
+    bytes[from] = at === null ? NO_EXPIRY : EXPIRES;
     if (at !== null) bytes.writeBigInt64LE(BigInt(at), from + 1);
     if (text.length < LONG_TEXT) {
-      writeText(bytes, text, from + (at === null ? LASTS_HEAD : EXPIRES_HEAD));
+      writeText(bytes, text, from + (at === null ? NO_EXPIRY_HEAD : EXPIRES_HEAD));
       if (this.#long !== null) this.#long[i] = undefined;
     } else {
       this.#long ??= new Array<string | undefined>(this.#size).fill(undefined);
@@ -509,11 +515,11 @@ function headOf(key: string, from: number): number {
 /** Returns the bytes that a value takes in the block's buffer. */
 function valueBytes(item: KvItem): number {
   const { length } = textOf(item);
-  return (expiryOf(item) === null ? LASTS_HEAD : EXPIRES_HEAD) + (length < LONG_TEXT ? length : 0);
+  return (expiryOf(item) === null ? NO_EXPIRY_HEAD : EXPIRES_HEAD) + (length < LONG_TEXT ? length : 0);
 }
 
 function followedBy(head: Uint8Array, text: string): Uint8Array {
-  const bytes = lastingBytes(head.length + text.length);
+  const bytes = allocateUnpooled(head.length + text.length);
   copyShort(head, 0, head.length, bytes, 0);
   writeText(bytes, text, head.length);
   return bytes;

@@ -1,5 +1,5 @@
 import { type ItemCursor, invariant, itemCursor, type SnapshotItem, type SnapshotSpan } from '@smalti/core';
-import { currentExpiry, currentKey, currentSection, EXPIRES_HEAD, LASTS_HEAD } from '../items/value.ts';
+import { currentExpiry, currentKey, currentSection, EXPIRES_HEAD, NO_EXPIRY_HEAD } from '../items/value.ts';
 import { Generation, leavesOf, OrderedTree, textOrder } from '../tree/index.ts';
 import type { KvInteger } from '../values/integer.ts';
 import { expiryOf, type KvItem, memoryOf, textOf } from '../values/item.ts';
@@ -149,7 +149,7 @@ export class PackedMap {
         block.indexKeys();
         block = this.#after(this.#lastStretch(), currentKey(item));
       }
-      const textFrom = item.valueFrom + (at === null ? LASTS_HEAD : EXPIRES_HEAD);
+      const textFrom = item.valueFrom + (at === null ? NO_EXPIRY_HEAD : EXPIRES_HEAD);
       block.appendCurrent(item, textFrom);
       memory += memoryOf(item.keyTo - item.keyFrom - 1, item.valueTo - textFrom, at !== null);
       count++;

@@ -34,12 +34,12 @@ const Buffer: HostBufferClass =
     : native;
 
 /** Allocates uninitialized, unpooled memory for long-lived data. */
-export function lastingBytes(length: number): HostBuffer {
+export function allocateUnpooled(length: number): HostBuffer {
   return Buffer.allocUnsafeSlow(length);
 }
 
 /** Allocates uninitialized memory for short-lived data. It may be a slice of a shared pool. */
-export function passingBytes(length: number): HostBuffer {
+export function allocatePooled(length: number): HostBuffer {
   return Buffer.allocUnsafe(length);
 }
 

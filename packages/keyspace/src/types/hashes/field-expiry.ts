@@ -2,7 +2,7 @@ import { emitChange } from '../../operation/events.ts';
 import { list, oneOf, optional, position, text } from '../../operation/fields.ts';
 import { defineCommand, defineQuery } from '../../operation/operation.ts';
 import { answerWith } from '../../operation/reads/answer.ts';
-import { TOO_LATE, TOO_MUCH } from '../../operation/result.ts';
+import { ANSWER_TOO_LARGE, INVALID_EXPIRY } from '../../operation/result.ts';
 import { calendarTime } from '../../operation/system/calendar.ts';
 import { readsKey, writesKey } from '../../operation/touches.ts';
 import type { Draft } from '../../storage/entries/types.ts';
@@ -42,8 +42,8 @@ const hexpirefields = defineCommand({
     const now = calendarTime(database);
     const date = time === null ? null : time + (from === 'in' ? now : 0);
     return database.change(key, 'hash', (hash) => {
-      if (date !== null && date > MAX_DATE_MS) return TOO_LATE;
-      if (!database.mayAnswer(fields.length, fields.length * ABSENT.length)) return TOO_MUCH;
+      if (date !== null && date > MAX_DATE_MS) return INVALID_EXPIRY;
+      if (!database.mayAnswer(fields.length, fields.length * ABSENT.length)) return ANSWER_TOO_LARGE;
       const values = fields.map((field) =>
         date === null
           ? persist(hash, field)

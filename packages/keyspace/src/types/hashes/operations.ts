@@ -13,16 +13,16 @@ import {
 } from '../../operation/fields.ts';
 import { defineCommand, defineListQuery, defineQuery } from '../../operation/operation.ts';
 import { answerWith } from '../../operation/reads/answer.ts';
-import { byChance, sample } from '../../operation/reads/by-chance.ts';
 import { mapSteps, type Steps, valueListing } from '../../operation/reads/listing.ts';
+import { chooseRandomMembers, sample } from '../../operation/reads/random-members.ts';
 import {
+  ANSWER_TOO_LARGE,
   error,
+  INVALID_EXPIRY,
+  NAN_OR_INFINITY,
   NO,
-  NO_FLOAT,
   NOT_A_FLOAT,
   OVERFLOW,
-  TOO_LATE,
-  TOO_MUCH,
   YES,
 } from '../../operation/result.ts';
 import { readsKey, writesKey } from '../../operation/touches.ts';
@@ -54,7 +54,7 @@ const hset = defineCommand({
       if (when === 'always' && expiry === 'never') return { kind: 'integer', value: hash.setAll(items) };
       const timed = expiry !== 'keep' && expiry !== 'never';
       const at = timed ? addIntegers(database.time, expiry) : null;
-      if (timed && at === null) return TOO_LATE;
+      if (timed && at === null) return INVALID_EXPIRY;
       let count = 0;
       for (const [field, value] of items) {
         const before = hash.get(field);
@@ -169,7 +169,7 @@ const hincrbyfloat = defineCommand({
       const before = parseDecimal(valueIn(item) ?? '0');
       if (before === null) return HOLDS_NO_FLOAT;
       const value = addDecimals(before, more);
-      if (value === null) return NO_FLOAT;
+      if (value === null) return NAN_OR_INFINITY;
       hash.set(field, another(value, item));
       return { kind: 'value', value };
     });
@@ -203,8 +203,8 @@ const hrandom = defineQuery({
     costAt(database, key, 'hash', (hash) => sampleCost(hash, Number(count))),
   run(database, { key, seed, count }) {
     return database.read(key, 'hash', (hash) => {
-      const chosen = hash === null ? [] : byChance(database, hash, seed, Number(count));
-      return chosen === null ? TOO_MUCH : answerWith(database, withValues(hash, chosen));
+      const chosen = hash === null ? [] : chooseRandomMembers(database, hash, seed, Number(count));
+      return chosen === null ? ANSWER_TOO_LARGE : answerWith(database, withValues(hash, chosen));
     });
   },
   list(database, { key, seed, count }) {

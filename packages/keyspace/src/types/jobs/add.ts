@@ -7,11 +7,11 @@ import { newToken } from '../../operation/system/token.ts';
 import { needs } from '../../operation/touches.ts';
 import { FALLBACKS } from '../fallbacks.ts';
 import { DECLARED, DECLARED_KEY } from '../schedules/run-note.ts';
-import { kept } from '../sorted-sets/member.ts';
+import { encodeScored } from '../sorted-sets/member.ts';
 import { jobExtras, jobTerms, milliseconds, NAME_TOO_LONG } from './fields.ts';
 import { MAX_TRACE_BYTES, NO_NOTES } from './job-notes.ts';
 import { type JobTerms, MAX_JOB_KEY_BYTES, MAX_PRIORITY, NO_TERMS } from './job-options.ts';
-import { jobId, jobText, NO_HEADER, RANDOM_ID_BYTES, randomJobId } from './job-record.ts';
+import { encodeJob, jobId, NO_HEADER, RANDOM_ID_BYTES, randomJobId } from './job-record.ts';
 import { MAX_QUEUE_NAME_BYTES, SCHEDULE_QUEUE_PREFIX } from './queue-keys.ts';
 import { StoredQueue } from './stored-queue.ts';
 
@@ -52,7 +52,10 @@ function putPlain(
   queue.jobs.change((jobs) => {
     for (const [place, payload] of payloads.entries()) {
       const id = jobId(token, place);
-      jobs.set(id, kept(system.time + delay, jobText({ id, token: 0, attempt: 0, header, payload })));
+      jobs.set(
+        id,
+        encodeScored(system.time + delay, encodeJob({ id, token: 0, attempt: 0, header, payload })),
+      );
     }
   });
   return token;

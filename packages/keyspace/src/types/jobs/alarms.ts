@@ -1,8 +1,8 @@
 import { contentAt, type Database } from '../../operation/database.ts';
 import { OK } from '../../operation/result.ts';
-import { memberAt, scoreOf } from '../../storage/entries/number-text.ts';
+import { decodeScore, memberAt } from '../../storage/entries/number-text.ts';
 import { textOf } from '../../storage/values/item.ts';
-import { kept } from '../sorted-sets/member.ts';
+import { encodeScored } from '../sorted-sets/member.ts';
 
 /*
  * Queries never read a clock, so the end of a delay or of a lease shows only once an entry has advanced group time. From state machine
@@ -22,13 +22,13 @@ export const ALARM_STEP_MS = 250;
 /** Returns the time of the queue's alarm, or infinity. */
 export function alarmOf(system: Database, name: string, base: TimeBase = 'group'): number {
   const item = contentAt(system, ALARM_KEYS[base], 'zset')?.get(name);
-  return item === undefined ? Number.POSITIVE_INFINITY : scoreOf(textOf(item));
+  return item === undefined ? Number.POSITIVE_INFINITY : decodeScore(textOf(item));
 }
 
 /** Infinity removes the alarm. */
 export function setAlarm(system: Database, name: string, at: number, base: TimeBase = 'group'): void {
   system.change(ALARM_KEYS[base], 'zset', (alarms) => {
-    if (Number.isFinite(at)) alarms.set(name, kept(at, null));
+    if (Number.isFinite(at)) alarms.set(name, encodeScored(at, null));
     else alarms.delete(name);
     return OK;
   });

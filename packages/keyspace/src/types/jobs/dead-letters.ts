@@ -1,6 +1,6 @@
-import { runNoteIn } from '../schedules/run-note.ts';
-import { kept } from '../sorted-sets/member.ts';
-import { type DeadRecord, deadIn, deadText } from './job-record.ts';
+import { decodeRunNote } from '../schedules/run-note.ts';
+import { encodeScored } from '../sorted-sets/member.ts';
+import { type DeadRecord, decodeDeadJob, encodeDeadJob } from './job-record.ts';
 import type { StoredPart } from './stored-part.ts';
 import type { StoredQueue } from './stored-queue.ts';
 
@@ -24,7 +24,7 @@ export class DeadLetters {
   }
 
   add(id: string, job: DeadRecord): void {
-    this.#dead.set(id, kept(this.#queue.time, deadText(job)));
+    this.#dead.set(id, encodeScored(this.#queue.time, encodeDeadJob(job)));
     this.trim(1);
     this.#queue.wakeAt(this.nextTrim);
   }
@@ -42,14 +42,14 @@ export class DeadLetters {
     const queue = this.#queue;
     const found = this.#dead.scored(id);
     if (found === undefined) return false;
-    const { header, payload } = deadIn(found.value ?? '');
+    const { header, payload } = decodeDeadJob(found.value ?? '');
     if (header.dedupKey !== '' && /* mark: revived-key */ queue.dedup.claim(header.dedupKey, id, null) !== id)
       return false;
     queue.enqueue({ id, token: 0, attempt: 0, header: { ...header, lostLeases: 0 }, payload }, queue.time);
     const notes = queue.notesOf(id);
     queue.setNotes(id, { ...notes, errors: [] });
     // A run that is requeued counts as requested by hand: it holds back later runs, and is not replaced by them.
-    if (notes.run !== '') queue.runs.added(runNoteIn(notes.run).id, id, true);
+    if (notes.run !== '') queue.runs.added(decodeRunNote(notes.run).id, id, true);
     this.#dead.delete(id);
     return true;
   }

@@ -1,7 +1,7 @@
 import type { Database } from '../../operation/database.ts';
 import { calendarTime, loggedLead } from '../../operation/system/calendar.ts';
 import { coarseExpiry } from '../../operation/system/coarse-expiry.ts';
-import { kept } from '../sorted-sets/member.ts';
+import { encodeScored } from '../sorted-sets/member.ts';
 import { ALARM_STEP_MS, alarmOf, firstAlarm, setAlarm } from './alarms.ts';
 import { MAX_JOBS_PER_ENTRY, MAX_MOVED_BYTES } from './job-options.ts';
 import type { StoredPart } from './stored-part.ts';
@@ -50,7 +50,7 @@ export class JobDates {
     const [system, { name }] = [this.#system, this.#queue];
     const isDue = date <= calendarTime(system);
     if (system.version < 6 || !loggedLead(system) || /* mark: drops-date */ isDue) return;
-    this.#dates.set(id, kept(date, null));
+    this.#dates.set(id, encodeScored(date, null));
     if (date < alarmOf(system, name, 'calendar')) setAlarm(system, name, date, 'calendar');
   }
 
@@ -70,7 +70,7 @@ export class JobDates {
       const delayed = this.#queue.part('delayed');
       const part = delayed.text(id) === undefined ? this.#queue.jobs : delayed;
       const found = part.scored(id);
-      if (found !== undefined && due < found.score) part.set(id, kept(due, found.value));
+      if (found !== undefined && due < found.score) part.set(id, encodeScored(due, found.value));
       budget.bytes -= found?.value?.length ?? 0;
       this.#dates.delete(id);
     }

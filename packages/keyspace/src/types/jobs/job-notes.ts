@@ -27,13 +27,13 @@ const MAX_ERRORS = 10;
 const MAX_ERROR_BYTES = 500;
 
 /** Returns an empty text if there is nothing to store. */
-export function notesText({ trace, run, errors }: JobNotes): string {
+export function encodeJobNotes({ trace, run, errors }: JobNotes): string {
   if (trace === '' && run === '' && errors.length === 0) return '';
   const failures = errors.flatMap(({ attempt, time, reason }) => [attempt, time, reason]);
   return packedText(trace, run, errors.length, ...failures);
 }
 
-export function notesIn(text: string | null | undefined): JobNotes {
+export function decodeJobNotes(text: string | null | undefined): JobNotes {
   if (!text) return NO_NOTES;
   const reader = new PackedReader(text);
   return {

@@ -1,6 +1,6 @@
 import type { KvJob, KvResult } from '../../operation/result.ts';
-import { TOKEN_BYTES, tokenIn, tokenText } from '../../operation/system/token.ts';
-import { expiryIn, expiryText } from '../../storage/entries/number-text.ts';
+import { decodeToken, encodeToken, TOKEN_BYTES } from '../../operation/system/token.ts';
+import { decodeExpiry, encodeExpiry } from '../../storage/entries/number-text.ts';
 import { type JobExtras, type JobTerms, NO_EXTRAS, NO_TERMS } from './job-options.ts';
 import { PackedReader, packedText } from './packed-text.ts';
 
@@ -15,7 +15,7 @@ const HAS_HEADER = 2 ** 31;
 
 /** Returns the id of the job at position `place` among the jobs of one `put`. Ids sort in the order in which jobs were put. */
 export function jobId(token: number, place: number): string {
-  return expiryText(token) + countText(place);
+  return encodeExpiry(token) + countText(place);
 }
 
 /** The random bytes that one id needs. */
@@ -27,19 +27,19 @@ export function randomJobId(token: number, random: string, at: number): string {
 }
 
 /** Formats an id as users see it. */
-export function shownId(id: string): string {
-  return `${expiryIn(id, 0)}-${countIn(id, TOKEN_BYTES)}`;
+export function formatJobId(id: string): string {
+  return `${decodeExpiry(id, 0)}-${countIn(id, TOKEN_BYTES)}`;
 }
 
-/** Parses what {@link shownId} returns; null for any other text. */
-export function idOf(shown: string): string | null {
+/** Parses what {@link formatJobId} returns; null for any other text. */
+export function parseJobId(shown: string): string | null {
   const [, token, place] = /^(\d{1,16})-(\d{1,10})$/.exec(shown) ?? [];
   return token === undefined || Number(place) >= 2 ** 32 ? null : jobId(Number(token), Number(place));
 }
 
 /** Returns the group time at which a job was put. A job's id starts with a fencing token, whose value is that time in microseconds. */
 export function createdAt(id: string): number {
-  return Math.floor(Number(expiryIn(id, 0)) / 1_000);
+  return Math.floor(Number(decodeExpiry(id, 0)) / 1_000);
 }
 
 export interface JobHeader {
@@ -77,7 +77,7 @@ export const NO_HEADER: JobHeader = Object.freeze({
 const [TRACKED, SLOT, DEDUP_ENDS_AT_START, COUNTS, KEYS, EXTRAS, BACKOFF] = [1, 2, 4, 8, 16, 32, 64];
 const EMPTY_HEADER = '\0';
 
-export function headerText(header: JobHeader): string {
+export function encodeJobHeader(header: JobHeader): string {
   const { lostLeases, terms, key, dedupKey } = header;
   const { priority, keepResultMs, timeLimitMs, backoff } = header.extras;
   let flags = header.isTracked ? TRACKED : 0;
@@ -132,17 +132,17 @@ export interface JobRecord {
   readonly payload: string;
 }
 
-export function jobText({ token, attempt, header, payload }: JobRecord): string {
-  const text = headerText(header);
+export function encodeJob({ token, attempt, header, payload }: JobRecord): string {
+  const text = encodeJobHeader(header);
   const counts = text === EMPTY_HEADER ? countText(attempt) : countText(HAS_HEADER + attempt) + text;
-  return tokenText(token) + counts + payload;
+  return encodeToken(token) + counts + payload;
 }
 
-export function jobIn(id: string, text: string): JobRecord {
+export function decodeJob(id: string, text: string): JobRecord {
   const count = countIn(text, TOKEN_BYTES);
   const reader = new PackedReader(text, TOKEN_BYTES + COUNT_BYTES);
   const header = count < HAS_HEADER ? NO_HEADER : readHeader(reader);
-  return { id, token: tokenIn(text), attempt: count % HAS_HEADER, header, payload: reader.rest() };
+  return { id, token: decodeToken(text), attempt: count % HAS_HEADER, header, payload: reader.rest() };
 }
 
 /** A job in the dead-letter queue. */
@@ -155,14 +155,14 @@ export interface DeadRecord {
   readonly payload: string;
 }
 
-export function deadText({ attempt, header, reason, error, payload }: DeadRecord): string {
-  const text = headerText(header);
+export function encodeDeadJob({ attempt, header, reason, error, payload }: DeadRecord): string {
+  const text = encodeJobHeader(header);
   if (text === EMPTY_HEADER && error === '')
     return countText(attempt) + countText(reason.length) + reason + payload;
   return countText(HAS_HEADER + attempt) + text + packedText(reason, error) + payload;
 }
 
-export function deadIn(text: string): DeadRecord {
+export function decodeDeadJob(text: string): DeadRecord {
   const count = countIn(text, 0);
   if (count < HAS_HEADER) {
     const reader = new PackedReader(text, 2 * COUNT_BYTES);
@@ -192,7 +192,7 @@ function countIn(text: string, from: number): number {
 }
 
 export interface TakenJob extends KvJob, JobHeader {
-  /** The job's notes as they are stored, if it has any: see `notesIn`. */
+  /** The job's notes as they are stored, if it has any: see `decodeJobNotes`. */
   readonly notes?: string | null | undefined;
 }
 
@@ -210,7 +210,7 @@ export interface TakenJobs {
 }
 
 /** Reads the result of `takejobs`, of its fallback `take`, or of `finishjobs`. */
-export function takenIn(result: KvResult): TakenJobs {
+export function decodeTakenJobs(result: KvResult): TakenJobs {
   if (result.kind === 'jobs')
     return { jobs: result.jobs.map((job) => ({ ...job, ...NO_HEADER })), expired: [] };
   const [taken, expired, , noted] = result.kind === 'results' ? result.results : [];

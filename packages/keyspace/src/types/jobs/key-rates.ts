@@ -1,5 +1,5 @@
 import { coarseExpiry } from '../../operation/system/coarse-expiry.ts';
-import { expiryIn, expiryText } from '../../storage/entries/number-text.ts';
+import { decodeExpiry, encodeExpiry } from '../../storage/entries/number-text.ts';
 import { PackedReader, packedText } from './packed-text.ts';
 import type { Settings } from './queue-settings.ts';
 import type { StoredPart } from './stored-part.ts';
@@ -31,12 +31,12 @@ export class KeyRates {
     if (starts < this.#limit) return null;
     const reader = new PackedReader(this.#part.content?.stored.at(end - this.#limit)?.[0] ?? '');
     reader.text();
-    return Math.min(Number(expiryIn(reader.rest(), 0)) + this.#windowMs, Number.MAX_SAFE_INTEGER);
+    return Math.min(Number(decodeExpiry(reader.rest(), 0)) + this.#windowMs, Number.MAX_SAFE_INTEGER);
   }
 
   charge(key: string): void {
     const sameTime = this.#startsBefore(key, this.#time + 1) - this.#startsBefore(key, this.#time);
-    const field = packedText(key) + expiryText(this.#time) + packedText(sameTime);
+    const field = packedText(key) + encodeExpiry(this.#time) + packedText(sameTime);
     this.#part.set(field, { value: '', at: coarseExpiry(this.#time + this.#windowMs) });
   }
 
@@ -55,6 +55,6 @@ export class KeyRates {
 
   /** Returns a rank among all stored fields. Skipping the expired ones would take a scan, and they lie outside the window anyway. */
   #startsBefore(key: string, time: number): number {
-    return this.#part.content?.stored.rank(packedText(key) + expiryText(time)) ?? 0;
+    return this.#part.content?.stored.rank(packedText(key) + encodeExpiry(time)) ?? 0;
   }
 }

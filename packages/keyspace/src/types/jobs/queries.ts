@@ -6,10 +6,10 @@ import { keysWithPrefix } from '../../operation/system/keys-with-prefix.ts';
 import { needs, type OwnNames, touchesAll } from '../../operation/touches.ts';
 import { memberAt, scoreOrder } from '../../storage/entries/number-text.ts';
 import { scheduleWithRuns } from '../schedules/declared.ts';
-import { scored } from '../sorted-sets/member.ts';
+import { decodeScored } from '../sorted-sets/member.ts';
 import { TOO_MANY_IDS } from './fields.ts';
 import { MAX_JOBS_PER_ENTRY } from './job-options.ts';
-import { createdAt, type DeadRecord, deadIn, type JobRecord } from './job-record.ts';
+import { createdAt, type DeadRecord, decodeDeadJob, type JobRecord } from './job-record.ts';
 import { QUEUE_PARTS, type QueuePart, queueKey } from './queue-keys.ts';
 import { PARKED, PRIORITY_STEP, priorityBandOf, recordOf, StoredQueue } from './stored-queue.ts';
 import {
@@ -75,7 +75,7 @@ function findJob(queue: StoredQueue, id: string): Found | null {
   }
   const dead = queue.part('dead').scored(id);
   if (dead !== undefined) {
-    const job = deadIn(dead.value ?? '');
+    const job = decodeDeadJob(dead.value ?? '');
     return found(job, { state: 'dead', at: dead.score, reason: job.reason, error: job.error });
   }
   const view = queue.history.outcomeOf(id);
@@ -369,7 +369,7 @@ function deadJobsAfter(system: Database, queue: StoredQueue, after: string | nul
   const members: KvScored[] = [];
   const dead = count === 0 ? null : queue.part('dead').content;
   for (const [member, item] of dead?.walk(after === null ? 0 : dead.rank(`${after}\0`)) ?? []) {
-    const each = scored(member, item);
+    const each = decodeScored(member, item);
     if (members.length === count || !system.mayAnswer(1, each.value?.length ?? 0)) break;
     members.push(each);
   }

@@ -1,6 +1,6 @@
 import type { Database } from '../../operation/database.ts';
 import { coarseExpiry } from '../../operation/system/coarse-expiry.ts';
-import { expiryIn, expiryText, memberAt } from '../../storage/entries/number-text.ts';
+import { decodeExpiry, encodeExpiry, memberAt } from '../../storage/entries/number-text.ts';
 import { textOf } from '../../storage/values/item.ts';
 import type { JobRecord } from './job-record.ts';
 import { PackedReader, packedText } from './packed-text.ts';
@@ -17,7 +17,7 @@ const MAX_EVICTED_BY_OUTCOME = 1_000;
 const MAX_EVENTS = 10_000;
 const MAX_EVENT_REASON_BYTES = 200;
 /** Sequence numbers start at 1. The field of number 0 holds {@link QueueHistory.eventsSince}. */
-const SINCE_FIELD = expiryText(0);
+const SINCE_FIELD = encodeExpiry(0);
 
 /** The counters of a queue expire one to two days after its last job, so that a queue which is no longer used takes no memory. */
 const DAY_MS = 86_400_000;
@@ -70,7 +70,7 @@ export class QueueHistory {
   get lastSequence(): number {
     const { content } = this.#events;
     const last = content?.at(content.size - 1);
-    return last === undefined ? 0 : Number(expiryIn(last[0], 0));
+    return last === undefined ? 0 : Number(decodeExpiry(last[0], 0));
   }
 
   /** Identifies this series of sequence numbers, so that a reader notices a deletion of the queue even before its first event. */
@@ -90,16 +90,16 @@ export class QueueHistory {
     const shortReason = [...reason.slice(0, MAX_EVENT_REASON_BYTES)].join('');
     this.#events.change((events) => {
       events.set(
-        expiryText(sequence),
+        encodeExpiry(sequence),
         packedText(JOB_EVENT_TYPES.indexOf(type), id, attempt, this.#time, shortReason),
       );
-      if (sequence > MAX_EVENTS) events.delete(expiryText(sequence - MAX_EVENTS));
+      if (sequence > MAX_EVENTS) events.delete(encodeExpiry(sequence - MAX_EVENTS));
     });
   }
 
   /** Removes all events but the last, from which the sequence numbers continue. */
   trimEvents(): void {
-    const retained = [SINCE_FIELD, expiryText(this.lastSequence)].map(
+    const retained = [SINCE_FIELD, encodeExpiry(this.lastSequence)].map(
       (field) => [field, this.#events.text(field)] as const,
     );
     this.#events.clear();
@@ -109,11 +109,11 @@ export class QueueHistory {
   eventsAfter(sequence: number, count: number): JobEventView[] {
     const { content } = this.#events;
     const events: JobEventView[] = [];
-    for (const [member, item] of content?.walk(content.rank(expiryText(sequence + 1))) ?? []) {
+    for (const [member, item] of content?.walk(content.rank(encodeExpiry(sequence + 1))) ?? []) {
       if (events.length >= count) break;
       const reader = new PackedReader(textOf(item));
       events.push({
-        sequence: Number(expiryIn(member, 0)),
+        sequence: Number(decodeExpiry(member, 0)),
         type: JOB_EVENT_TYPES[reader.number()] as JobEventView['type'],
         id: reader.text(),
         attempt: reader.number(),

@@ -1,5 +1,5 @@
-import { expiryIn, expiryText } from '../../storage/entries/number-text.ts';
-import { kept } from '../sorted-sets/member.ts';
+import { decodeExpiry, encodeExpiry } from '../../storage/entries/number-text.ts';
+import { encodeScored } from '../sorted-sets/member.ts';
 import { PackedReader, packedText } from './packed-text.ts';
 import type { QueueSettings } from './queue-settings.ts';
 import type { StoredPart } from './stored-part.ts';
@@ -49,7 +49,7 @@ export class RateLog {
     this.#part.change((log) => {
       for (let left = outdated; left > 0; left--) log.delete(log.at(0)?.[0] ?? '');
       const before = last?.time === this.#time ? last.before : total;
-      log.set(expiryText(this.#time), kept(total + jobs, packedText(before)));
+      log.set(encodeExpiry(this.#time), encodeScored(total + jobs, packedText(before)));
     });
   }
 
@@ -59,13 +59,13 @@ export class RateLog {
 
   /** The number of rate log items that are older than the sliding window. */
   get #outdated(): number {
-    return this.#part.content?.rank(expiryText(Math.max(0, this.#time - this.#windowMs + 1))) ?? 0;
+    return this.#part.content?.rank(encodeExpiry(Math.max(0, this.#time - this.#windowMs + 1))) ?? 0;
   }
 
   #item(rank: number): { readonly time: number; readonly before: number; readonly after: number } | null {
     const found = this.#part.scoredAt(rank);
     if (found === undefined) return null;
     const before = new PackedReader(found.value ?? '').number();
-    return { time: Number(expiryIn(found.member, 0)), before, after: found.score };
+    return { time: Number(decodeExpiry(found.member, 0)), before, after: found.score };
   }
 }

@@ -1,9 +1,9 @@
 import { contentAt, type Database } from '../../operation/database.ts';
 import { type KvScored, OK } from '../../operation/result.ts';
-import { memberAt, scoreOf, scoreOrder } from '../../storage/entries/number-text.ts';
+import { decodeScore, memberAt, scoreOrder } from '../../storage/entries/number-text.ts';
 import type { Content, Draft, Type } from '../../storage/entries/types.ts';
 import { type KvItem, textOf } from '../../storage/values/item.ts';
-import { scored } from '../sorted-sets/member.ts';
+import { decodeScored } from '../sorted-sets/member.ts';
 import { QUEUE_PARTS, type QueuePart, queueKey } from './queue-keys.ts';
 
 /**
@@ -39,19 +39,21 @@ export class StoredPart {
 
   score(member: string): number | undefined {
     const text = this.text(member);
-    return text === undefined ? undefined : scoreOf(text);
+    return text === undefined ? undefined : decodeScore(text);
   }
 
   scored(member: string): KvScored | undefined {
     const text = this.text(member);
-    return text === undefined ? undefined : scored(member, text);
+    return text === undefined ? undefined : decodeScored(member, text);
   }
 
   /** Returns the member of a sorted set at this rank in the order of scores. */
   scoredAt(rank: number): KvScored | undefined {
     const { content } = this;
     const place = content?.order.at(rank)?.[0];
-    return place === undefined ? undefined : scored(memberAt(place), content?.get(memberAt(place)) ?? '');
+    return place === undefined
+      ? undefined
+      : decodeScored(memberAt(place), content?.get(memberAt(place)) ?? '');
   }
 
   /** Returns the number of members of a sorted set whose score is less than `score`. */

@@ -2,14 +2,14 @@ import type { Database } from '../../operation/database.ts';
 import type { KvScored } from '../../operation/result.ts';
 import { coarseExpiry } from '../../operation/system/coarse-expiry.ts';
 import { RunLog } from '../schedules/run-log.ts';
-import { kept } from '../sorted-sets/member.ts';
+import { encodeScored } from '../sorted-sets/member.ts';
 import { ALARM_STEP_MS, alarmOf, setAlarm } from './alarms.ts';
 import { DeadLetters } from './dead-letters.ts';
 import { DedupKeys } from './dedup-keys.ts';
 import { JobDates } from './job-dates.ts';
-import { type JobNotes, notesIn, notesText } from './job-notes.ts';
+import { decodeJobNotes, encodeJobNotes, type JobNotes } from './job-notes.ts';
 import { MAX_JOBS_PER_ENTRY } from './job-options.ts';
-import { createdAt, type JobHeader, type JobRecord, jobIn, jobText } from './job-record.ts';
+import { createdAt, decodeJob, encodeJob, type JobHeader, type JobRecord } from './job-record.ts';
 import { KeyRates } from './key-rates.ts';
 import { KeySlots } from './key-slots.ts';
 import { QueueHistory } from './queue-history.ts';
@@ -169,11 +169,11 @@ export class StoredQueue {
   }
 
   notesOf(id: string): JobNotes {
-    return notesIn(this.part('notes').text(id));
+    return decodeJobNotes(this.part('notes').text(id));
   }
 
   setNotes(id: string, notes: JobNotes): void {
-    const text = notesText(notes);
+    const text = encodeJobNotes(notes);
     if (text === '') this.part('notes').delete(id);
     else this.part('notes').set(id, text);
   }
@@ -217,7 +217,7 @@ export class StoredQueue {
     }
     if (due > this.time && (needsSlot || isBehind || extras.priority > 0)) {
       this.#store(job, PARKED);
-      this.part('delayed').set(job.id, kept(due, null));
+      this.part('delayed').set(job.id, encodeScored(due, null));
     } else if (isBehind) {
       // The job must not hold a slot meanwhile, because the started job may need that slot for a retry.
       this.#park(job, due);
@@ -289,7 +289,7 @@ export class StoredQueue {
     this.#store(job, leaseEnd);
     this.wakeAt(Math.max(leaseEnd, this.time + 1));
     if (/* mark: indexes-lease */ job.header.isTracked)
-      this.part('running').set(job.id, kept(leaseEnd, null));
+      this.part('running').set(job.id, encodeScored(leaseEnd, null));
   }
 
   /** Ends a lease without counting its attempt. The handler may still be running, so the job keeps its concurrency slot. */
@@ -329,7 +329,7 @@ export class StoredQueue {
   setAside(job: JobRecord): void {
     this.#keepWait(job);
     this.jobs.delete(job.id);
-    this.part('suspects').set(job.id, kept(this.time, jobText(job)));
+    this.part('suspects').set(job.id, encodeScored(this.time, encodeJob(job)));
   }
 
   /** @param result the job's result, or null if the worker has not sent a result. */
@@ -419,7 +419,7 @@ export class StoredQueue {
   }
 
   #store(job: JobRecord, score: number): void {
-    this.jobs.set(job.id, kept(score, jobText(job)));
+    this.jobs.set(job.id, encodeScored(score, encodeJob(job)));
   }
 
   /** Stores a job that has been due since `due`, but must wait for another job. */
@@ -436,7 +436,8 @@ export class StoredQueue {
   /** Records since when a job is due, unless that is already recorded. */
   #beginWait({ id }: JobRecord, since: number): void {
     const dueSince = this.part('dueSince');
-    if (this.#system.version >= 6 && dueSince.text(id) === undefined) dueSince.set(id, kept(since, null));
+    if (this.#system.version >= 6 && dueSince.text(id) === undefined)
+      dueSince.set(id, encodeScored(since, null));
   }
 
   /** Must be called before a job that is ready, or whose lease has expired, loses its score in `jobs`. */
@@ -515,5 +516,5 @@ export function withHeader(job: JobRecord, changes: Partial<JobHeader>): JobReco
 }
 
 export function recordOf(found: KvScored | undefined): JobRecord | null {
-  return found === undefined ? null : jobIn(found.member, found.value ?? '');
+  return found === undefined ? null : decodeJob(found.member, found.value ?? '');
 }

@@ -9,7 +9,7 @@ import { FALLBACKS } from '../fallbacks.ts';
 import { jobTerms, milliseconds, TOO_MANY_IDS } from './fields.ts';
 import { moveBudget } from './job-dates.ts';
 import { effectiveTerms, type JobTerms, MAX_JOBS_PER_ENTRY, MAX_MOVED_BYTES } from './job-options.ts';
-import { headerText, type JobRecord } from './job-record.ts';
+import { encodeJobHeader, type JobRecord } from './job-record.ts';
 import { queueKey } from './queue-keys.ts';
 import { StoredQueue, withHeader } from './stored-queue.ts';
 
@@ -130,7 +130,7 @@ const take = defineCommand({
 /**
  * Leases at most `count` due jobs to a worker whose options are `terms`. Lost leases are counted separately from a job's failures. Jobs
  * that keep losing leases are set aside as suspects (jobs that may be crashing their workers), and in the end move to the dead-letter
- * queue. If `suspect` is set and a suspect exists, the worker gets that one job and nothing else. `takenIn` reads the result.
+ * queue. If `suspect` is set and a suspect exists, the worker gets that one job and nothing else. `decodeTakenJobs` reads the result.
  */
 const takejobs = defineCommand({
   op: 'takejobs',
@@ -226,7 +226,7 @@ function takeJobs(
   const notes = queue.part('notes');
   const values = notes.size === 0 ? [] : leased.map(({ id }) => notes.text(id) ?? null);
   return [
-    { kind: 'jobs', jobs: leased.map((job) => takenJob(job, headerText(job.header))) },
+    { kind: 'jobs', jobs: leased.map((job) => takenJob(job, encodeJobHeader(job.header))) },
     { kind: 'scored', key: null, members: expired },
     ...(values.some((each) => each !== null) ? [{ kind: 'values', values } as const] : []),
   ];

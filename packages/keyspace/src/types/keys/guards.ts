@@ -1,6 +1,6 @@
 import { list, text } from '../../operation/fields.ts';
 import { defineCommand } from '../../operation/operation.ts';
-import { tokenIn, tokenText } from '../../operation/system/token.ts';
+import { decodeToken, encodeToken } from '../../operation/system/token.ts';
 import { readsKeys } from '../../operation/touches.ts';
 import { textOf } from '../../storage/values/item.ts';
 
@@ -36,14 +36,14 @@ const guard = defineCommand({
     return database.system.change(guardsKey(database.number), 'hash', (guards) => {
       const tokens = keys.map((key) => {
         const before = guards.get(key);
-        const value = before === undefined ? tokenText(database.index) : textOf(before);
+        const value = before === undefined ? encodeToken(database.index) : textOf(before);
         // A key's expiry counts as a change, but no write would delete the guard. So the guard expires no later than the key.
         const at = Math.min(
           database.time + GUARD_TTL_MS,
           Number(database.expiry(key) ?? Number.POSITIVE_INFINITY),
         );
         guards.set(key, { value, at });
-        return String(tokenIn(value));
+        return String(decodeToken(value));
       });
       return { kind: 'values', values: tokens };
     });

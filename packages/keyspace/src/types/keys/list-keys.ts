@@ -1,6 +1,6 @@
 import type { Listing, Steps } from '../../operation/reads/listing.ts';
 import type { KvCapture } from '../../storage/capture.ts';
-import { isThere } from '../../storage/entries/open-collection.ts';
+import { isUnexpired } from '../../storage/entries/open-collection.ts';
 import type { Type } from '../../storage/entries/types.ts';
 
 /** Matching this many bytes of a key counts as one more step. */
@@ -28,7 +28,7 @@ export function listKeys(capture: KvCapture, matches: KeyFilter, among?: readonl
 function* allKeys(capture: KvCapture): Steps<TypedKey> {
   for (const [key, item] of capture.items.entries()) yield capture.holds(item) ? [key, 'string'] : undefined;
   for (const [key, collection] of capture.collections.from()) {
-    yield isThere(collection, capture.time) ? [key, collection.type] : undefined;
+    yield isUnexpired(collection, capture.time) ? [key, collection.type] : undefined;
   }
 }
 

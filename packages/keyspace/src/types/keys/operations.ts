@@ -3,7 +3,7 @@ import { contentAt, type Database } from '../../operation/database.ts';
 import { emitExpiry, emitsExpiry } from '../../operation/events.ts';
 import { integer, list, natural, oneOf, optional, rest, text } from '../../operation/fields.ts';
 import { defineCommand, defineQuery, packedCodec } from '../../operation/operation.ts';
-import { type KvResult, NO, NONE, OK, TOO_LATE, YES } from '../../operation/result.ts';
+import { INVALID_EXPIRY, type KvResult, NO, NONE, OK, YES } from '../../operation/result.ts';
 import { groupTimeOf } from '../../operation/system/calendar.ts';
 import { readsKey, readsKeys, touchesAll, writesKey, writesKeys } from '../../operation/touches.ts';
 import { addIntegers, type KvInteger } from '../../storage/values/integer.ts';
@@ -181,7 +181,7 @@ const scan = defineQuery({
 
 /** @param at the expiry time, or null if that time does not fit in 64 bits. */
 function expireAt(database: Database, key: string, at: KvInteger | null, when: KvExpireIf): KvResult {
-  if (at === null) return TOO_LATE;
+  if (at === null) return INVALID_EXPIRY;
   const before = database.expiry(key);
   if (before === undefined || !mayExpire(when, before, at)) return NO;
   database.expire(key, at);

@@ -18,7 +18,7 @@ import { integer, list, natural, oneOf, optional, text } from '../../operation/f
 import { defineCommand, defineListQuery } from '../../operation/operation.ts';
 import { answerWith } from '../../operation/reads/answer.ts';
 import { itemsOf, limitSteps, mapSteps, type Steps, valueListing } from '../../operation/reads/listing.ts';
-import { type KvResult, NO, NO_INDEX, NO_KEY, NONE, OK, TOO_MUCH } from '../../operation/result.ts';
+import { ANSWER_TOO_LARGE, type KvResult, NO, NO_INDEX, NO_KEY, NONE, OK } from '../../operation/result.ts';
 import { movesKey, readsKey, writesKey, writesKeys } from '../../operation/touches.ts';
 import type { Content, Draft, Entry } from '../../storage/entries/types.ts';
 import type { KvInteger } from '../../storage/values/integer.ts';
@@ -120,7 +120,7 @@ const linsert = defineCommand({
   run(database, { key, where, pivot, value }) {
     return database.change(key, 'list', (found) => {
       if (found.size === 0) return NO;
-      if (!database.mayLook(found.size)) return TOO_MUCH;
+      if (!database.mayLook(found.size)) return ANSWER_TOO_LARGE;
       const [rank] = itemsOf(limitSteps(ranksOf(found, pivot, 1), 1));
       if (rank === undefined) return { kind: 'integer', value: -1 };
       insertAt(found, where === 'before' ? rank : rank + 1, [value]);
@@ -146,7 +146,7 @@ const lrem = defineCommand({
     }),
   run(database, { key, count, value }) {
     return database.change(key, 'list', (found) => {
-      if (!database.mayLook(found.size)) return TOO_MUCH;
+      if (!database.mayLook(found.size)) return ANSWER_TOO_LARGE;
       const most = count === 0 ? found.size : Math.abs(Number(count));
       const members: string[] = [];
       for (const [member, item] of found.walk(count < 0 ? found.size - 1 : 0, count < 0)) {
@@ -210,7 +210,7 @@ const lmove = defineCommand({
     );
     if ('kind' in end) return end;
     const value = textOf(end[1]);
-    if (!database.mayAnswer(1, value.length)) return TOO_MUCH;
+    if (!database.mayAnswer(1, value.length)) return ANSWER_TOO_LARGE;
     const put = (found: Draft): KvResult => {
       pushTo(found, [value], side === 'left' ? -1 : 1);
       return { kind: 'value', value };
@@ -321,7 +321,7 @@ const lfind = defineListQuery({
   list(database, { key, value, rank, count, most }) {
     return database.read(key, 'list', (found) => {
       if (found === null) return valueListing(0, () => []);
-      if (!database.mayLook(found.size)) return TOO_MUCH;
+      if (!database.mayLook(found.size)) return ANSWER_TOO_LARGE;
       return valueListing(null, () => mapSteps(limitSteps(ranksOf(found, value, rank, most), count), String));
     });
   },

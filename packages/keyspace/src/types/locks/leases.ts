@@ -1,9 +1,17 @@
 import { contentAt, type Database } from '../../operation/database.ts';
 import { atLeast, integer, natural, oneOf, text } from '../../operation/fields.ts';
 import { defineCommand, defineQuery } from '../../operation/operation.ts';
-import { error, type KvScored, NO, NONE, TOO_LATE, TOO_MUCH, YES } from '../../operation/result.ts';
+import {
+  ANSWER_TOO_LARGE,
+  error,
+  INVALID_EXPIRY,
+  type KvScored,
+  NO,
+  NONE,
+  YES,
+} from '../../operation/result.ts';
 import { keysWithPrefix } from '../../operation/system/keys-with-prefix.ts';
-import { newToken, TOKEN_BYTES, tokenIn, tokenText } from '../../operation/system/token.ts';
+import { decodeToken, encodeToken, newToken, TOKEN_BYTES } from '../../operation/system/token.ts';
 import { addIntegers } from '../../storage/values/integer.ts';
 import { expiryOf, textOf } from '../../storage/values/item.ts';
 import { leaseKey, MAX_LOCK_NAME_BYTES, usesLock } from './lock-keys.ts';
@@ -36,7 +44,7 @@ export const acquire = defineCommand({
   events: null,
   run({ system, time }, { name, holder, ttl, permits, note, when }) {
     const at = addIntegers(time, ttl);
-    if (at === null) return TOO_LATE;
+    if (at === null) return INVALID_EXPIRY;
     if (name.length > MAX_LOCK_NAME_BYTES) return NAME_TOO_LONG;
     return system.change(leaseKey(name), 'hash', (holders) => {
       const held = holders.get(holder);
@@ -44,9 +52,9 @@ export const acquire = defineCommand({
       if (held === undefined && holders.size >= permits)
         return { kind: 'expiry', at: holders.nextExpiry, time };
       const value =
-        held === undefined ? tokenText(/* mark: new-token */ newToken(system)) + note : textOf(held);
+        held === undefined ? encodeToken(/* mark: new-token */ newToken(system)) + note : textOf(held);
       holders.set(holder, { value, at });
-      return { kind: 'integer', value: tokenIn(value) };
+      return { kind: 'integer', value: decodeToken(value) };
     });
   },
 });
@@ -79,8 +87,8 @@ const holders = defineQuery({
       const members: KvScored[] = [];
       for (const [member, item] of found?.walk() ?? []) {
         const kept = textOf(item);
-        if (!database.mayAnswer(2, member.length + kept.length)) return TOO_MUCH;
-        members.push({ member, score: tokenIn(kept), value: kept.slice(TOKEN_BYTES) });
+        if (!database.mayAnswer(2, member.length + kept.length)) return ANSWER_TOO_LARGE;
+        members.push({ member, score: decodeToken(kept), value: kept.slice(TOKEN_BYTES) });
       }
       return { kind: 'scored', key: null, members };
     });

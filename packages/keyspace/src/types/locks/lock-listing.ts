@@ -2,9 +2,9 @@ import { contentAt, type Database } from '../../operation/database.ts';
 import { optional, text } from '../../operation/fields.ts';
 import { defineQuery } from '../../operation/operation.ts';
 import { keysWithPrefix } from '../../operation/system/keys-with-prefix.ts';
-import { TOKEN_BYTES, tokenIn } from '../../operation/system/token.ts';
+import { decodeToken, TOKEN_BYTES } from '../../operation/system/token.ts';
 import { touchesAll } from '../../operation/touches.ts';
-import { expiryIn } from '../../storage/entries/number-text.ts';
+import { decodeExpiry } from '../../storage/entries/number-text.ts';
 import { expiryOf, textOf } from '../../storage/values/item.ts';
 import { leaseKey, waitersKey } from './lock-keys.ts';
 
@@ -35,14 +35,14 @@ function viewOfLock(system: Database, name: string): LockView {
   const holders = contentAt(system, leaseKey(name), 'hash');
   const waiters = contentAt(system, waitersKey(name), 'hash');
   const arrivals = first(waiters?.walk(), MAX_WAITERS_EXAMINED).map(([, item]) =>
-    Number(expiryIn(textOf(item), 0)),
+    Number(decodeExpiry(textOf(item), 0)),
   );
   return {
     name,
     holderCount: holders?.size ?? 0,
     holders: first(holders?.walk(), MAX_HOLDERS_SHOWN)
       .map(([, item]) => ({
-        token: tokenIn(textOf(item)),
+        token: decodeToken(textOf(item)),
         note: textOf(item).slice(TOKEN_BYTES, TOKEN_BYTES + MAX_NOTE_BYTES),
         until: Number(expiryOf(item)),
       }))

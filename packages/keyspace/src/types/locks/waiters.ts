@@ -2,7 +2,7 @@ import { contentAt, type Database } from '../../operation/database.ts';
 import { atLeast, natural, optional, position, text } from '../../operation/fields.ts';
 import { defineCommand, defineQuery } from '../../operation/operation.ts';
 import { OK } from '../../operation/result.ts';
-import { expiryIn, expiryText } from '../../storage/entries/number-text.ts';
+import { decodeExpiry, encodeExpiry } from '../../storage/entries/number-text.ts';
 import { expiryOf, textOf } from '../../storage/values/item.ts';
 import { FALLBACKS } from '../fallbacks.ts';
 import { acquire, release } from './leases.ts';
@@ -123,7 +123,9 @@ function firstAhead(system: Database, name: string, process: string | null, sinc
 function rankOf(system: Database, name: string, process: string, since: number, index: number): string {
   const item = contentAt(system, waitersKey(name), 'hash')?.get(process);
   const known = item === undefined ? null : textOf(item);
-  return known !== null && expiryIn(known, 0) === since ? known : expiryText(since) + expiryText(index);
+  return known !== null && decodeExpiry(known, 0) === since
+    ? known
+    : encodeExpiry(since) + encodeExpiry(index);
 }
 
 /** Registers a process as waiting for the lock, or unregisters it if `since` is null. */

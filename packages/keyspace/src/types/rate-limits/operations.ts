@@ -4,7 +4,7 @@ import { defineCommand, defineQuery } from '../../operation/operation.ts';
 import { error, type KvResult } from '../../operation/result.ts';
 import { coarseExpiry } from '../../operation/system/coarse-expiry.ts';
 import { needs } from '../../operation/touches.ts';
-import { expiryIn, expiryText } from '../../storage/entries/number-text.ts';
+import { decodeExpiry, encodeExpiry } from '../../storage/entries/number-text.ts';
 import type { Content } from '../../storage/entries/types.ts';
 import { MAX_COLLECTION_KEY_BYTES } from '../../storage/limits.ts';
 import { textOf } from '../../storage/values/item.ts';
@@ -29,9 +29,9 @@ function limiterKey(name: string): string {
 function windowOf(windows: Content | null, key: string, time: number): Window {
   const item = windows?.get(key);
   // The hash field's own expiry is rounded up, so use the exact end of the window, which is stored in the field's value.
-  const end = item === undefined ? time : Number(expiryIn(textOf(item), 0));
+  const end = item === undefined ? time : Number(decodeExpiry(textOf(item), 0));
   if (item === undefined || end <= time) return { end: time, used: 0 };
-  return { end, used: Number(expiryIn(textOf(item), 8)) };
+  return { end, used: Number(decodeExpiry(textOf(item), 8)) };
 }
 
 function answer(isApplied: boolean, { end, used }: Window, time: number): KvResult {
@@ -79,7 +79,7 @@ const limit = defineCommand({
         return answer(true, { end: time, used: 0 }, time);
       }
       const end = before.used === 0 ? Math.min(time + windowMs, Number.MAX_SAFE_INTEGER) : before.end;
-      windows.set(key, { value: expiryText(end) + expiryText(used), at: coarseExpiry(end) });
+      windows.set(key, { value: encodeExpiry(end) + encodeExpiry(used), at: coarseExpiry(end) });
       return answer(true, { end, used }, time);
     });
   },

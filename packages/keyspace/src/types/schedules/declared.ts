@@ -4,7 +4,7 @@ import { defineCommand, defineQuery } from '../../operation/operation.ts';
 import { error, type KvResult, NO, YES } from '../../operation/result.ts';
 import { loggedLead } from '../../operation/system/calendar.ts';
 import { coarseExpiry } from '../../operation/system/coarse-expiry.ts';
-import { newToken, tokenIn, tokenText } from '../../operation/system/token.ts';
+import { decodeToken, encodeToken, newToken } from '../../operation/system/token.ts';
 import { needs } from '../../operation/touches.ts';
 import { expiryOf, textOf } from '../../storage/values/item.ts';
 import { milliseconds, NAME_TOO_LONG } from '../jobs/fields.ts';
@@ -70,8 +70,8 @@ function store(queue: StoredQueue, record: ScheduleRecord): void {
 export function declarationsOf(queue: StoredQueue): ScheduleView['declarations'] {
   return [...(queue.part('schedule').content?.walk() ?? [])]
     .filter(([field]) => field !== RECORD_FIELD)
-    .sort(([, a], [, b]) => tokenIn(textOf(b)) - tokenIn(textOf(a)))
-    .map(([spec, item]) => ({ spec, since: tokenIn(textOf(item)), until: Number(expiryOf(item)) }));
+    .sort(([, a], [, b]) => decodeToken(textOf(b)) - decodeToken(textOf(a)))
+    .map(([spec, item]) => ({ spec, since: decodeToken(textOf(item)), until: Number(expiryOf(item)) }));
 }
 
 function answer(system: Database, queue: StoredQueue, fired?: Fired): KvResult {
@@ -98,7 +98,7 @@ function timeBasis(
 function keepDeclared(queue: StoredQueue, spec: string, since: number): void {
   queue
     .part('schedule')
-    .set(spec, { value: tokenText(since), at: coarseExpiry(queue.time + DECLARATION_MS) });
+    .set(spec, { value: encodeToken(since), at: coarseExpiry(queue.time + DECLARATION_MS) });
 }
 
 interface Declaration {
@@ -117,7 +117,7 @@ interface Declaration {
 function refresh(system: Database, queue: StoredQueue, { spec, since }: Declaration): number {
   const fields = queue.part('schedule');
   const stored = fields.text(spec);
-  const known = Math.max(since ?? 0, stored === undefined ? 0 : tokenIn(stored));
+  const known = Math.max(since ?? 0, stored === undefined ? 0 : decodeToken(stored));
   const fresh = newToken(system);
   const token = known === 0 ? fresh : Math.min(known, fresh);
   keepDeclared(queue, spec, token);

@@ -1,11 +1,11 @@
 import { contentAt, type Database } from '../../operation/database.ts';
 import { OK } from '../../operation/result.ts';
 import { loggedLead } from '../../operation/system/calendar.ts';
-import { memberAt, scoreOf } from '../../storage/entries/number-text.ts';
+import { decodeScore, memberAt } from '../../storage/entries/number-text.ts';
 import { textOf } from '../../storage/values/item.ts';
 import { PackedReader, packedText } from '../jobs/packed-text.ts';
 import { StoredPart } from '../jobs/stored-part.ts';
-import { kept } from '../sorted-sets/member.ts';
+import { encodeScored } from '../sorted-sets/member.ts';
 import { type DueSchedule, MAX_SCHEDULES_PER_ENTRY, type StoredScheduleRecord } from './views.ts';
 
 /*
@@ -41,7 +41,7 @@ export function setDue(system: Database, name: string, id: string, at: number | 
   system.change(INDEX_KEY, 'zset', (index) => {
     index.changeWhole();
     if (at === null) index.delete(member);
-    else index.set(member, kept(at, null));
+    else index.set(member, encodeScored(at, null));
     return OK;
   });
 }
@@ -52,7 +52,7 @@ export function dueSchedules(system: Database, now: number, most: number): DueSc
   const isSweeping = index !== null && sweepCursor(system) !== null;
   const due: DueSchedule[] = [];
   for (const [place] of index?.order.walk() ?? []) {
-    const at = scoreOf(textOf(index?.get(memberAt(place)) ?? ''));
+    const at = decodeScore(textOf(index?.get(memberAt(place)) ?? ''));
     if (at > now || due.length === most) return { due, nextAt: at, isSweeping };
     const [name, id] = namesIn(memberAt(place));
     const bytes = new StoredPart(system, 'templates', name).text(id)?.length ?? 0;
@@ -70,7 +70,7 @@ export function sweep(system: Database): void {
   const index = contentAt(system, INDEX_KEY, 'zset');
   const members: (readonly [member: string, dueAt: number])[] = [];
   for (const [member, item] of index?.walk(index.rank(from)) ?? [])
-    if (members.push([member, scoreOf(textOf(item))]) > SWEPT_BY_ENTRY) break;
+    if (members.push([member, decodeScore(textOf(item))]) > SWEPT_BY_ENTRY) break;
   for (const [member, dueAt] of members.slice(0, SWEPT_BY_ENTRY)) {
     const [name, id] = namesIn(member);
     const record = storedRecordOf(system, name, id);

@@ -2,16 +2,16 @@ import type { Database } from '../../operation/database.ts';
 import { loggedLead } from '../../operation/system/calendar.ts';
 import { addJobs } from '../jobs/add.ts';
 import { MAX_JOBS_PER_ENTRY } from '../jobs/job-options.ts';
-import { jobIn, NO_HEADER } from '../jobs/job-record.ts';
+import { decodeJob, NO_HEADER } from '../jobs/job-record.ts';
 import type { StoredQueue } from '../jobs/stored-queue.ts';
-import { DECLARED, DECLARED_KEY, runNoteText } from './run-note.ts';
+import { DECLARED, DECLARED_KEY, encodeRunNote } from './run-note.ts';
 import {
   alreadyRunUntil,
   type Fired,
   lastRunOf,
+  type OccurrenceRange,
   type Overlap,
   type ScheduleRecord,
-  type Stretch,
 } from './views.ts';
 
 /* What an occurrence does to its queue. Declared and stored schedules share these rules. */
@@ -20,7 +20,7 @@ export interface Firing {
   /** The occurrence. */
   readonly at: number;
   /** The missed occurrences between `at` and the next one, which get no job. */
-  readonly missed?: Stretch | null;
+  readonly missed?: OccurrenceRange | null;
   /** Default `queue`. */
   readonly overlap?: Overlap;
   /** The random bytes of the job's id. */
@@ -84,7 +84,7 @@ export function addRun(
   const { header, payload } =
     id === DECLARED
       ? { header: NO_HEADER, payload: `{"scheduledAt":${at}}` }
-      : jobIn('', queue.part('templates').text(id) ?? '');
+      : decodeJob('', queue.part('templates').text(id) ?? '');
   const isLogged = system.version >= 5;
   const result = addJobs(
     system,
@@ -103,7 +103,7 @@ export function addRun(
       trace: '',
       random,
     },
-    isLogged ? runNoteText({ id, at }) : '',
+    isLogged ? encodeRunNote({ id, at }) : '',
   );
   const jobId = (result.kind === 'scored' && result.members[0]?.member) || '';
   if (isLogged) queue.runs.added(id, jobId, isManual);

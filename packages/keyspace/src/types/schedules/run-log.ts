@@ -3,8 +3,8 @@ import { shortReason } from '../jobs/job-notes.ts';
 import { PackedReader, packedText } from '../jobs/packed-text.ts';
 import type { QueuePart } from '../jobs/queue-keys.ts';
 import type { StoredPart } from '../jobs/stored-part.ts';
-import { DECLARED, runNoteIn } from './run-note.ts';
-import { MAX_COUNTED_OCCURRENCES, RUN_OUTCOMES, type RunView, type Stretch } from './views.ts';
+import { DECLARED, decodeRunNote } from './run-note.ts';
+import { MAX_COUNTED_OCCURRENCES, type OccurrenceRange, RUN_OUTCOMES, type RunView } from './views.ts';
 
 const MAX_RECENT_RUNS = 10;
 const MAX_REASON_BYTES = 100;
@@ -78,7 +78,7 @@ export class RunLog {
 
   /** Records the end of a job. @param run `run` of the job's notes. */
   ended(run: string, jobId: string, outcome: 'completed' | 'dead' | 'cancelled', reason: string): void {
-    const { id, at } = runNoteIn(run);
+    const { id, at } = decodeRunNote(run);
     const [unfinished, field] = [this.#part('unfinished'), packedText(id) + jobId];
     const isReplaced = unfinished.text(field) === REPLACED;
     /* mark: run-is-finished */ unfinished.delete(field);
@@ -93,7 +93,7 @@ export class RunLog {
     this.#store(id, [{ outcome, ...times, jobId, reason: shortReason(reason, MAX_REASON_BYTES) }, ...others]);
   }
 
-  skipped(id: string, [first, last, count]: Stretch, reason: 'missed' | 'overlap'): void {
+  skipped(id: string, [first, last, count]: OccurrenceRange, reason: 'missed' | 'overlap'): void {
     const runs = this.recent(id);
     const [newest] = runs;
     const continues = newest?.outcome === 'skipped' && newest.reason === reason && newest.last < first;

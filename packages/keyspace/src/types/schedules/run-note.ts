@@ -12,11 +12,11 @@ export interface RunNote {
   readonly at: number;
 }
 
-export function runNoteText({ id, at }: RunNote): string {
+export function encodeRunNote({ id, at }: RunNote): string {
   return packedText(id, at);
 }
 
-export function runNoteIn(text: string): RunNote {
+export function decodeRunNote(text: string): RunNote {
   const reader = new PackedReader(text);
   return { id: reader.text(), at: reader.number() };
 }

@@ -9,7 +9,7 @@ import { needs, touchesAll } from '../../operation/touches.ts';
 import { textOf } from '../../storage/values/item.ts';
 import { jobExtras, jobTerms, milliseconds, NAME_TOO_LONG, record } from '../jobs/fields.ts';
 import { MAX_JOB_KEY_BYTES, MAX_JOBS_PER_ENTRY, MAX_PRIORITY } from '../jobs/job-options.ts';
-import { jobIn, jobText, NO_HEADER, RANDOM_ID_BYTES } from '../jobs/job-record.ts';
+import { decodeJob, encodeJob, NO_HEADER, RANDOM_ID_BYTES } from '../jobs/job-record.ts';
 import { MAX_QUEUE_NAME_BYTES } from '../jobs/queue-keys.ts';
 import { StoredQueue } from '../jobs/stored-queue.ts';
 import { setDue, storedRecordOf, sweep } from './due-index.ts';
@@ -74,7 +74,7 @@ function faultOf({ id, spec, extras, payload }: ValueOf<typeof setting>): KvErro
 /** Returns false if the schedule is already stored like this. */
 function set(system: Database, queue: StoredQueue, given: ValueOf<typeof setting>): boolean {
   const { id, spec, skipAfterMs, terms, extras, payload } = given;
-  const template = jobText({
+  const template = encodeJob({
     id: '',
     token: 0,
     attempt: 0,
@@ -285,7 +285,7 @@ const storedschedules = defineQuery({
         next = id;
         break;
       }
-      const { payload } = jobIn('', queue.part('templates').text(id) ?? '');
+      const { payload } = decodeJob('', queue.part('templates').text(id) ?? '');
       schedules.push({ id, ...JSON.parse(textOf(item)), runs: queue.runs.recent(id) });
       payloads.push(payload);
       bytes += payload.length + textOf(item).length + (queue.part('runs').text(id)?.length ?? 0);

@@ -43,7 +43,7 @@ export const OVERLAPS = ['queue', 'skip', 'latest'] as const;
 export type Overlap = (typeof OVERLAPS)[number];
 
 /** Consecutive occurrences. Counting stops at {@link MAX_COUNTED_OCCURRENCES}. */
-export type Stretch = readonly [first: number, last: number, count: number];
+export type OccurrenceRange = readonly [first: number, last: number, count: number];
 
 export const MAX_COUNTED_OCCURRENCES = 100;
 

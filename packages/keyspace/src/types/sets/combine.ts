@@ -2,7 +2,7 @@ import { type Cost, plusWork, VISIT_WORK } from '../../operation/cost.ts';
 import type { Database } from '../../operation/database.ts';
 import { Heap } from '../../operation/reads/heap.ts';
 import type { Steps } from '../../operation/reads/listing.ts';
-import { type KvError, OK, TOO_MUCH } from '../../operation/result.ts';
+import { ANSWER_TOO_LARGE, type KvError, OK } from '../../operation/result.ts';
 import type { Content, Entry } from '../../storage/entries/types.ts';
 import type { KvItem } from '../../storage/values/item.ts';
 
@@ -34,7 +34,7 @@ export function openSets(database: Database, how: Combination, keys: readonly st
     });
     if (result.kind === 'error') return result;
   }
-  return database.mayLook(totalSize(sets)) ? sets : TOO_MUCH;
+  return database.mayLook(totalSize(sets)) ? sets : ANSWER_TOO_LARGE;
 }
 
 /** Returns the sum of the sizes. */

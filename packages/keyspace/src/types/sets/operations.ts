@@ -13,9 +13,9 @@ import { emitChange, emitStore, emitsOnKey } from '../../operation/events.ts';
 import { integer, list, natural, oneOf, optional, text } from '../../operation/fields.ts';
 import { defineCommand, defineListQuery, defineQuery } from '../../operation/operation.ts';
 import { answerWith } from '../../operation/reads/answer.ts';
-import { byChance, sample } from '../../operation/reads/by-chance.ts';
 import { itemsOf, limitSteps, mapSteps, type Steps, valueListing } from '../../operation/reads/listing.ts';
-import { NO, TOO_MUCH, YES } from '../../operation/result.ts';
+import { chooseRandomMembers, sample } from '../../operation/reads/random-members.ts';
+import { ANSWER_TOO_LARGE, NO, YES } from '../../operation/result.ts';
 import { movesKey, readsKey, readsKeys, storesAt, writesKey } from '../../operation/touches.ts';
 import { type Combination, combinationCost, combine, type Inputs, openSets } from './combine.ts';
 
@@ -72,8 +72,8 @@ const spop = defineCommand({
     ),
   run(database, { key, seed, count }) {
     return database.change(key, 'set', (set) => {
-      const chosen = byChance(database, set, seed, count ?? 1);
-      if (chosen === null) return TOO_MUCH;
+      const chosen = chooseRandomMembers(database, set, seed, count ?? 1);
+      if (chosen === null) return ANSWER_TOO_LARGE;
       const taken = [...chosen];
       const answer = answerWith(database, count === null && taken.length === 0 ? [null] : taken);
       if (answer.kind !== 'error') removeMembers(set, taken);
@@ -195,8 +195,8 @@ const srandom = defineQuery({
   run(database, { key, seed, count }) {
     return database.read(key, 'set', (set) => {
       if (set === null) return answerWith(database, count === null ? [null] : []);
-      const chosen = byChance(database, set, seed, Number(count ?? 1));
-      return chosen === null ? TOO_MUCH : answerWith(database, chosen);
+      const chosen = chooseRandomMembers(database, set, seed, Number(count ?? 1));
+      return chosen === null ? ANSWER_TOO_LARGE : answerWith(database, chosen);
     });
   },
   list(database, { key, seed, count }) {

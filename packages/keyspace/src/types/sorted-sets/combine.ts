@@ -1,7 +1,7 @@
 import type { Database } from '../../operation/database.ts';
 import { Heap } from '../../operation/reads/heap.ts';
 import { type Listing, limitSteps, mapSteps, type Steps } from '../../operation/reads/listing.ts';
-import { type KvError, type KvScored, OK, TOO_MUCH } from '../../operation/result.ts';
+import { ANSWER_TOO_LARGE, type KvError, type KvScored, OK } from '../../operation/result.ts';
 import { memberAt } from '../../storage/entries/number-text.ts';
 import type { Content, Entry } from '../../storage/entries/types.ts';
 import {
@@ -12,7 +12,7 @@ import {
   type Match,
   totalSize,
 } from '../sets/combine.ts';
-import { kept, scored } from './member.ts';
+import { decodeScored, encodeScored } from './member.ts';
 
 /**
  * A streamed union or intersection is sorted in batches, with one pass over the inputs for each batch. A batch has `MIN_BATCH_MEMBERS`
@@ -57,7 +57,7 @@ export function openCombination(database: Database, combined: Combined): OpenCom
     if (result.kind === 'error') return result;
   }
   const toExamine = totalSize(inputs) * (combined.how === 'union' ? 1 : inputs.length);
-  return database.mayLook(toExamine) ? { ...combined, kind: 'open', inputs, unscored } : TOO_MUCH;
+  return database.mayLook(toExamine) ? { ...combined, kind: 'open', inputs, unscored } : ANSWER_TOO_LARGE;
 }
 
 /** Yields the members of the combination in byte order. A member keeps the value from the first input that has one. */
@@ -97,7 +97,7 @@ export function compareScored(a: KvScored, b: KvScored): number {
 
 /** Converts members to the entries of a sorted set. */
 export function entriesOf(members: readonly KvScored[]): readonly Entry[] {
-  return members.map(({ member, score, value }) => [member, kept(score, value)]);
+  return members.map(({ member, score, value }) => [member, encodeScored(score, value)]);
 }
 
 /** Each pass selects the `batchSize` lowest members that come after the previous batch. */
@@ -140,7 +140,7 @@ function scoreMatch(
   let total: number | null = null;
   let value: string | null = null;
   for (const [input, item] of items) {
-    const found = unscored[input] ? null : scored(member, item);
+    const found = unscored[input] ? null : decodeScored(member, item);
     value ??= found?.value ?? null;
     const score = zeroIfNaN((found?.score ?? 1) * (how === 'diff' ? 1 : (weights[input] ?? 1)));
     if (total === null) total = score;

@@ -27,16 +27,16 @@ import {
 } from '../../operation/fields.ts';
 import { defineCommand, defineListQuery, defineQuery } from '../../operation/operation.ts';
 import { answerScored } from '../../operation/reads/answer.ts';
-import { byChance, sample } from '../../operation/reads/by-chance.ts';
 import { itemsOf, mapSteps, type Steps, scoredListing } from '../../operation/reads/listing.ts';
-import { error, type KvResult, type KvScored, NONE, TOO_MUCH } from '../../operation/result.ts';
+import { chooseRandomMembers, sample } from '../../operation/reads/random-members.ts';
+import { ANSWER_TOO_LARGE, error, type KvResult, type KvScored, NONE } from '../../operation/result.ts';
 import { readsKey, readsKeys, storesAt, writesKey, writesKeys } from '../../operation/touches.ts';
 import { DATA_TYPES } from '../../storage/data-types.ts';
 import { memberAt } from '../../storage/entries/number-text.ts';
 import type { Content } from '../../storage/entries/types.ts';
 import { combinationCost } from '../sets/combine.ts';
 import { byMember, compareScored, entriesOf, listByScore, openCombination } from './combine.ts';
-import { kept, scored } from './member.ts';
+import { decodeScored, encodeScored } from './member.ts';
 import { type Found, findRange, type Range, range } from './range.ts';
 
 const NOT_A_NUMBER = error('ERR resulting score is not a number (NaN)');
@@ -83,7 +83,7 @@ const zadd = defineCommand({
         const next = before !== null && (options.keep || before.score === score) ? before.score : score;
         const held = value ?? before?.value ?? null;
         if (before !== null && next === before.score && held === before.value) continue;
-        set.set(member, kept(next, held));
+        set.set(member, encodeScored(next, held));
         if (before === null) added++;
         else changed++;
       }
@@ -109,7 +109,7 @@ const zincrby = defineCommand({
       if (before !== null && when.nx) return NONE;
       if (Number.isNaN(score)) return NOT_A_NUMBER;
       if (!may(when, before, score)) return NONE;
-      if (before?.score !== score) set.set(member, kept(score, before?.value ?? null));
+      if (before?.score !== score) set.set(member, encodeScored(score, before?.value ?? null));
       return { kind: 'float', value: score };
     });
   },
@@ -253,7 +253,7 @@ const zstorerange = defineCommand({
     const result = database.read(key, 'zset', (set): KvResult => {
       if (set === null) return NONE;
       const page = pageOf(set, asked);
-      if (!database.mayLook(page.end - page.from)) return TOO_MUCH;
+      if (!database.mayLook(page.end - page.from)) return ANSWER_TOO_LARGE;
       for (const member of membersOf(set, page, false)) found.push(lookUp(set, member) as KvScored);
       return NONE;
     });
@@ -331,15 +331,15 @@ const zrandom = defineQuery({
   cost: (database, { key, count }) => costAt(database, key, 'zset', (set) => sampleCost(set, Number(count))),
   run(database, { key, seed, count }) {
     return database.read(key, 'zset', (set) => {
-      const chosen = set === null ? [] : byChance(database, set, seed, Number(count));
-      return chosen === null ? TOO_MUCH : answerWith(database, null, set, chosen);
+      const chosen = set === null ? [] : chooseRandomMembers(database, set, seed, Number(count));
+      return chosen === null ? ANSWER_TOO_LARGE : answerWith(database, null, set, chosen);
     });
   },
   list(database, { key, seed, count }) {
     const chosen = database.read(key, 'zset', (set) => sample(database, set, seed, Number(count)));
     if (chosen.kind === 'error') return chosen;
     return scoredListing(chosen.length, () =>
-      mapSteps(chosen.steps(), ([member, item]) => scored(member, item)),
+      mapSteps(chosen.steps(), ([member, item]) => decodeScored(member, item)),
     );
   },
 });
@@ -380,7 +380,7 @@ const zrank = defineQuery({
 /** Returns the member's score and value; null if the member is absent. */
 function lookUp(set: Content, member: string): KvScored | null {
   const item = set.get(member);
-  return item === undefined ? null : scored(member, item);
+  return item === undefined ? null : decodeScored(member, item);
 }
 
 function may(when: When, before: KvScored | null, score: number): boolean {
@@ -418,7 +418,7 @@ function* membersOf(set: Content, { order, from, end }: Found, down: boolean): I
   }
 }
 
-/** Returns the score and value of each member, or `TOO_MUCH` if they exceed the log entry's answer limit. */
+/** Returns the score and value of each member, or `ANSWER_TOO_LARGE` if they exceed the log entry's answer limit. */
 function answerWith(
   database: Database,
   key: string | null,

@@ -13,7 +13,7 @@ import {
 } from '../../operation/fields.ts';
 import { defineCommand } from '../../operation/operation.ts';
 import { arrayToken, nestedResult, Tag, type Token, textToken } from '../../operation/reads/nested.ts';
-import { type KvResult, NONE, TOO_MUCH } from '../../operation/result.ts';
+import { ANSWER_TOO_LARGE, type KvResult, NONE } from '../../operation/result.ts';
 import { groupTimeOf } from '../../operation/system/calendar.ts';
 import { each, writesKey } from '../../operation/touches.ts';
 import { entryToken } from './entry.ts';
@@ -119,7 +119,7 @@ const xreadgroup = defineCommand({
       });
     }
     if (served > 0) return nestedResult([Tag.byKey + served, ...tokens]);
-    return isShortened ? TOO_MUCH : NONE;
+    return isShortened ? ANSWER_TOO_LARGE : NONE;
   },
 });
 
@@ -173,7 +173,7 @@ const xclaim = defineCommand({
   run(database, command) {
     const { group, consumer, ids, force, minIdleMs, idsOnly, deliveries, lastId } = command;
     return claimIn(database, command, (stream, cursor) => {
-      if (!database.mayAnswer(ids.length, claimedBytes(stream, command))) return TOO_MUCH;
+      if (!database.mayAnswer(ids.length, claimedBytes(stream, command))) return ANSWER_TOO_LARGE;
       if (lastId > cursor.lastId) stream.setGroup(group, { ...cursor, lastId });
       const now = database.time;
       const [form, amount] = command.delivered;

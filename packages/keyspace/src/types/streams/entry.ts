@@ -1,13 +1,16 @@
 import { Tag, type Token } from '../../operation/reads/nested.ts';
 import { ID_BYTES, unpackFields } from '../../storage/entries/stream-format.ts';
-import { formatId, idIn, idText, type StreamId } from './id.ts';
+import { decodeStreamId, encodeStreamId, formatId, type StreamId } from './id.ts';
 
 /** @param packed is empty for a pending entry that was deleted from the stream. */
 export function entryToken(id: StreamId, packed: string): Token {
-  return Tag.entry + idText(id) + packed;
+  return Tag.entry + encodeStreamId(id) + packed;
 }
 
 /** Decodes an entry token. `fields` alternates names and values, and is empty for a pending entry that was deleted from the stream. */
-export function entryIn(token: string): { readonly id: string; readonly fields: readonly string[] } {
-  return { id: formatId(idIn(token, 1)), fields: unpackFields(token, 1 + ID_BYTES) ?? [] };
+export function decodeStreamEntry(token: string): {
+  readonly id: string;
+  readonly fields: readonly string[];
+} {
+  return { id: formatId(decodeStreamId(token, 1)), fields: unpackFields(token, 1 + ID_BYTES) ?? [] };
 }

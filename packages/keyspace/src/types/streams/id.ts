@@ -40,22 +40,22 @@ export const idField: Field<StreamId> = {
 const scratch = new DataView(new ArrayBuffer(8));
 
 /** Encodes the lower 64 bits as 8 big-endian characters, which sort as the numbers do. */
-export function u64Text(value: bigint): string {
+export function encodeBigUint64(value: bigint): string {
   scratch.setBigUint64(0, value);
   const at = (index: number): number => scratch.getUint8(index);
   return String.fromCharCode(at(0), at(1), at(2), at(3), at(4), at(5), at(6), at(7));
 }
 
-export function u64In(text: string, at: number): bigint {
+export function decodeBigUint64(text: string, at: number): bigint {
   for (let i = 0; i < 8; i++) scratch.setUint8(i, text.charCodeAt(at + i));
   return scratch.getBigUint64(0);
 }
 
-export function idText(id: StreamId): string {
-  return u64Text(id >> 64n) + u64Text(id);
+export function encodeStreamId(id: StreamId): string {
+  return encodeBigUint64(id >> 64n) + encodeBigUint64(id);
 }
 
 /** Decodes the ID at `at`, by default at the end of the text. */
-export function idIn(text: string, at = text.length - ID_BYTES): StreamId {
-  return streamId(u64In(text, at), u64In(text, at + 8));
+export function decodeStreamId(text: string, at = text.length - ID_BYTES): StreamId {
+  return streamId(decodeBigUint64(text, at), decodeBigUint64(text, at + 8));
 }

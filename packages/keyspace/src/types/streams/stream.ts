@@ -2,11 +2,18 @@ import { shouldRebuild } from '../../operation/collections/remove-members.ts';
 import { type Cost, costAt } from '../../operation/cost.ts';
 import type { Database } from '../../operation/database.ts';
 import type { KvError, KvResult } from '../../operation/result.ts';
-import { naturalIn, naturalText } from '../../storage/entries/number-text.ts';
+import { decodeUint64, encodeUint64 } from '../../storage/entries/number-text.ts';
 import { END, ID_BYTES, META } from '../../storage/entries/stream-format.ts';
 import type { Content, Draft, Entry } from '../../storage/entries/types.ts';
 import { textOf } from '../../storage/values/item.ts';
-import { idIn, idText, MAX_STREAM_ID, type StreamId, u64In, u64Text } from './id.ts';
+import {
+  decodeBigUint64,
+  decodeStreamId,
+  encodeBigUint64,
+  encodeStreamId,
+  MAX_STREAM_ID,
+  type StreamId,
+} from './id.ts';
 
 export interface Meta {
   readonly lastId: StreamId;
@@ -62,7 +69,11 @@ export class Stream {
   get meta(): Meta {
     const text = this.#text(META);
     if (text === null) return NEW_STREAM;
-    return { lastId: idIn(text, 0), maxDeletedId: idIn(text, ID_BYTES), added: u64In(text, 2 * ID_BYTES) };
+    return {
+      lastId: decodeStreamId(text, 0),
+      maxDeletedId: decodeStreamId(text, ID_BYTES),
+      added: decodeBigUint64(text, 2 * ID_BYTES),
+    };
   }
 
   /** The IDs of the oldest and of the newest entry; 0 if there are no entries. */
@@ -72,13 +83,13 @@ export class Stream {
 
   /** Returns the first and the last ID in a range of entries or pending entries; 0 if there are none. */
   edgesOf({ start, end }: Ranks): readonly [first: StreamId, last: StreamId] {
-    const idAt = (rank: number): StreamId => idIn(this.#content.at(rank)?.[0] ?? '');
+    const idAt = (rank: number): StreamId => decodeStreamId(this.#content.at(rank)?.[0] ?? '');
     return start === end ? [0n, 0n] : [idAt(start), idAt(end - 1)];
   }
 
   /** Returns the packed fields of an entry, or null. */
   fieldsOf(id: StreamId): string | null {
-    return this.#text(`e${idText(id)}`);
+    return this.#text(`e${encodeStreamId(id)}`);
   }
 
   /** Locates the entries of an inclusive range of IDs. */
@@ -87,7 +98,7 @@ export class Stream {
   }
 
   *entries(ranks: Ranks, backwards = false): Generator<readonly [id: StreamId, fields: string]> {
-    for (const [member, item] of this.walk(ranks, backwards)) yield [idIn(member), textOf(item)];
+    for (const [member, item] of this.walk(ranks, backwards)) yield [decodeStreamId(member), textOf(item)];
   }
 
   group(name: string): Group | null {
@@ -114,11 +125,11 @@ export class Stream {
   *consumers(group: string): Generator<readonly [name: string, seenAt: number]> {
     const from = 1 + escaped(group).length;
     for (const [member, item] of this.walk(this.consumerRanks(group)))
-      yield [nameIn(member, from), Number(u64In(textOf(item), 0))];
+      yield [nameIn(member, from), Number(decodeBigUint64(textOf(item), 0))];
   }
 
   pending(group: string, id: StreamId): Pending | null {
-    const text = this.#text(pendingPrefix(group, null) + idText(id));
+    const text = this.#text(pendingPrefix(group, null) + encodeStreamId(id));
     return text === null ? null : pendingIn(id, text);
   }
 
@@ -130,7 +141,7 @@ export class Stream {
   /** @param ranks come from {@link pendingRanks} for that group. */
   *pendingAt(group: string, ranks: Ranks): Generator<Pending> {
     for (const [member, item] of this.walk(ranks)) {
-      const id = idIn(member);
+      const id = decodeStreamId(member);
       const found = member.startsWith('p') ? pendingIn(id, textOf(item)) : this.pending(group, id);
       if (found !== null) yield found;
     }
@@ -163,7 +174,10 @@ export class Stream {
   #between(prefix: string, from: StreamId, to: StreamId): Ranks {
     if (from > to) return { start: 0, end: 0 };
     const content = this.#content;
-    return { start: content.rank(prefix + idText(from)), end: content.rank(`${prefix}${idText(to)}\0`) };
+    return {
+      start: content.rank(prefix + encodeStreamId(from)),
+      end: content.rank(`${prefix}${encodeStreamId(to)}\0`),
+    };
   }
 }
 
@@ -184,7 +198,7 @@ export class StreamDraft extends Stream {
   }
 
   setMeta({ lastId, maxDeletedId, added }: Meta): void {
-    this.#set([META], [idText(lastId), idText(maxDeletedId), u64Text(added)]);
+    this.#set([META], [encodeStreamId(lastId), encodeStreamId(maxDeletedId), encodeBigUint64(added)]);
   }
 
   /**
@@ -194,33 +208,33 @@ export class StreamDraft extends Stream {
   addNext(time: number, fields: string): string | null {
     const meta = this.#draft.get(META);
     if (typeof meta !== 'string') return null;
-    const last = naturalIn(meta, 0);
+    const last = decodeUint64(meta, 0);
     const milliseconds = Math.max(Math.floor(time), last);
-    const sequence = milliseconds > last ? 0 : naturalIn(meta, 8) + 1;
-    const added = naturalIn(meta, 2 * ID_BYTES) + 1;
+    const sequence = milliseconds > last ? 0 : decodeUint64(meta, 8) + 1;
+    const added = decodeUint64(meta, 2 * ID_BYTES) + 1;
     if (Math.max(milliseconds, sequence, added) > Number.MAX_SAFE_INTEGER) return null;
-    const high = naturalText(milliseconds);
-    const low = naturalText(sequence);
-    this.#draft.set(META, [high, low, meta.slice(ID_BYTES, 2 * ID_BYTES), naturalText(added)].join(''));
+    const high = encodeUint64(milliseconds);
+    const low = encodeUint64(sequence);
+    this.#draft.set(META, [high, low, meta.slice(ID_BYTES, 2 * ID_BYTES), encodeUint64(added)].join(''));
     this.#draft.set(['e', high, low].join(''), fields);
     return `${milliseconds}-${sequence}`;
   }
 
   addEntry(id: StreamId, fields: string): void {
-    this.#set(['e', idText(id)], [fields]);
+    this.#set(['e', encodeStreamId(id)], [fields]);
   }
 
   deleteEntry(id: StreamId): boolean {
-    return this.#draft.delete(`e${idText(id)}`);
+    return this.#draft.delete(`e${encodeStreamId(id)}`);
   }
 
   setGroup(name: string, { lastId, read }: Group): void {
-    this.#set(['g', escaped(name)], [idText(lastId), u64Text((read ?? -1n) + 1n)]);
+    this.#set(['g', escaped(name)], [encodeStreamId(lastId), encodeBigUint64((read ?? -1n) + 1n)]);
   }
 
   /** Creates the consumer if necessary, and records when it was seen. */
   seeConsumer(group: string, consumer: string, time: number): void {
-    this.#set([consumerMember(group, consumer)], [u64Text(BigInt(Math.floor(time)))]);
+    this.#set([consumerMember(group, consumer)], [encodeBigUint64(BigInt(Math.floor(time)))]);
   }
 
   deleteConsumer(group: string, consumer: string): void {
@@ -230,14 +244,14 @@ export class StreamDraft extends Stream {
   /** Makes an entry pending, and removes it from its previous consumer, if any. */
   setPending(group: string, { id, consumer, time, deliveries }: Pending): void {
     const before = this.pending(group, id)?.consumer;
-    const text = idText(id);
+    const text = encodeStreamId(id);
     if (before !== consumer) {
       if (before !== undefined) this.#draft.delete(pendingPrefix(group, before) + text);
       this.#set([pendingPrefix(group, consumer), text], []);
     }
     this.#set(
       [pendingPrefix(group, null), text],
-      [u64Text(BigInt(Math.floor(time))), u64Text(deliveries), consumer],
+      [encodeBigUint64(BigInt(Math.floor(time))), encodeBigUint64(deliveries), consumer],
     );
   }
 
@@ -246,7 +260,7 @@ export class StreamDraft extends Stream {
     const found = this.pending(group, id);
     if (found === null) return false;
     for (const consumer of [null, found.consumer])
-      this.#draft.delete(pendingPrefix(group, consumer) + idText(id));
+      this.#draft.delete(pendingPrefix(group, consumer) + encodeStreamId(id));
     return true;
   }
 
@@ -311,10 +325,15 @@ function pendingPrefix(group: string, consumer: string | null): string {
 }
 
 function groupIn(text: string): Group {
-  const read = u64In(text, ID_BYTES);
-  return { lastId: idIn(text, 0), read: read === 0n ? null : read - 1n };
+  const read = decodeBigUint64(text, ID_BYTES);
+  return { lastId: decodeStreamId(text, 0), read: read === 0n ? null : read - 1n };
 }
 
 function pendingIn(id: StreamId, text: string): Pending {
-  return { id, time: Number(u64In(text, 0)), deliveries: u64In(text, 8), consumer: text.slice(16) };
+  return {
+    id,
+    time: Number(decodeBigUint64(text, 0)),
+    deliveries: decodeBigUint64(text, 8),
+    consumer: text.slice(16),
+  };
 }

@@ -40,7 +40,7 @@ export function writeField(bytes: Uint8Array, [, width, offset]: BitField, value
 }
 
 /** Returns the value that the field stores in place of `value`; null if `value` does not fit and `overflow` is `fail`. */
-export function fitted(
+export function fitToField(
   value: bigint,
   [signed, width]: BitField,
   overflow: 'wrap' | 'sat' | 'fail',

@@ -20,12 +20,12 @@ import {
   nestedResult,
   type Token,
 } from '../../operation/reads/nested.ts';
-import { type KvError, NO, TOO_LONG, WRONG_TYPE } from '../../operation/result.ts';
+import { type KvError, NO, STRING_TOO_LONG, WRONG_TYPE } from '../../operation/result.ts';
 import { readsKey, storesAt, writesKey } from '../../operation/touches.ts';
 import { MAX_VALUE_BYTES } from '../../storage/limits.ts';
 import { expiryOf, textOf } from '../../storage/values/item.ts';
-import { lastingBytes, latin1Of, writeText } from '../../storage/values/latin1-bytes.ts';
-import { type BitField, bitField, fitted, readField, writeField } from './bit-field.ts';
+import { allocateUnpooled, latin1Of, writeText } from '../../storage/values/latin1-bytes.ts';
+import { type BitField, bitField, fitToField, readField, writeField } from './bit-field.ts';
 
 /* Bit 0 is the most significant bit of the first byte, as in Redis. Bits beyond the end of a string are 0. */
 
@@ -67,7 +67,7 @@ const bitfield = defineCommand({
     database.text(key, (item) => {
       const before = textOf(item ?? '');
       const length = lengthAfter(before.length, actions);
-      if (length > MAX_VALUE_BYTES) return TOO_LONG;
+      if (length > MAX_VALUE_BYTES) return STRING_TOO_LONG;
       const bytes = paddedBytes(before, length);
       let isChanged = length > before.length;
       const tokens = actions.map(([how, field, operand, overflow]) => {
@@ -75,7 +75,7 @@ const bitfield = defineCommand({
         if (how === 'get') return integerToken(old);
         const [signed] = field;
         const given = signed ? BigInt(operand) : BigInt.asUintN(64, BigInt(operand));
-        const value = fitted(how === 'set' ? given : old + BigInt(operand), field, overflow);
+        const value = fitToField(how === 'set' ? given : old + BigInt(operand), field, overflow);
         if (value === null) return null;
         isChanged ||= value !== old;
         writeField(bytes, field, value);
@@ -204,8 +204,8 @@ function lengthAfter(before: number, actions: readonly BitAction[]): number {
 function paddedBytes(
   value: string,
   length: number,
-  bytes = lastingBytes(length),
-): ReturnType<typeof lastingBytes> {
+  bytes = allocateUnpooled(length),
+): ReturnType<typeof allocateUnpooled> {
   writeText(bytes, value, 0);
   bytes.fill(0, value.length);
   return bytes;
@@ -217,7 +217,7 @@ function combined(
   length: number,
 ): string {
   const count = Math.ceil(length / 4);
-  const [result, operand] = [paddedBytes(first, 4 * count), lastingBytes(4 * count)];
+  const [result, operand] = [paddedBytes(first, 4 * count), allocateUnpooled(4 * count)];
   const [words, more] = [new Int32Array(result.buffer, 0, count), new Int32Array(operand.buffer, 0, count)];
   for (const each of how === 'not' ? [''] : others) {
     paddedBytes(each, 4 * count, operand);

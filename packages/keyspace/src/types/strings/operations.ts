@@ -12,24 +12,24 @@ import {
   text,
   tuple,
 } from '../../operation/fields.ts';
-import { isPaidFor } from '../../operation/ledger.ts';
+import { isOneTimeCostPaid } from '../../operation/ledger.ts';
 import { defineCommand, defineQuery } from '../../operation/operation.ts';
 import { answerWith } from '../../operation/reads/answer.ts';
 import { mapSteps, type Steps, valueListing } from '../../operation/reads/listing.ts';
 import { MAX_DIRECT_STEPS } from '../../operation/reads/stream.ts';
 import {
+  ANSWER_TOO_LARGE,
+  INVALID_EXPIRY,
   type KvResult,
+  NAN_OR_INFINITY,
   NO,
-  NO_FLOAT,
   NO_KEY,
   NONE,
   NOT_A_FLOAT,
   NOT_AN_INTEGER,
   OK,
   OVERFLOW,
-  TOO_LATE,
-  TOO_LONG,
-  TOO_MUCH,
+  STRING_TOO_LONG,
   YES,
 } from '../../operation/result.ts';
 import { groupTimeOf } from '../../operation/system/calendar.ts';
@@ -106,14 +106,15 @@ const append = defineCommand({
   events: emitsOnKey('$', 'append'),
   cost(database, { key }) {
     const length = textOrNull(database.item(key))?.length ?? 0;
-    if (length < LONG_STRING_BYTES || isPaidFor(database, key)) return { work: 0, temporaryBytes: length };
+    if (length < LONG_STRING_BYTES || isOneTimeCostPaid(database, key))
+      return { work: 0, temporaryBytes: length };
     // The first append to a long off-heap string copies that string into the heap.
     return { work: length / BYTES_PER_WORK, retainedBytes: length, paysFor: key };
   },
   run(database, { key, value }) {
     return database.text(key, (item) => {
       const before = textOrNull(item) ?? '';
-      if (before.length + value.length > MAX_VALUE_BYTES) return TOO_LONG;
+      if (before.length + value.length > MAX_VALUE_BYTES) return STRING_TOO_LONG;
       database.put(key, appendText(before, value), item === undefined ? null : expiryOf(item));
       return { kind: 'integer', value: before.length + value.length };
     });
@@ -198,7 +199,7 @@ const incrbyfloat = defineCommand({
       const [before, more] = [parseDecimal(item === undefined ? '0' : textOf(item)), parseDecimal(delta)];
       if (before === null || more === null) return NOT_A_FLOAT;
       const value = addDecimals(before, more);
-      if (value === null) return NO_FLOAT;
+      if (value === null) return NAN_OR_INFINITY;
       database.put(key, value, item === undefined ? null : expiryOf(item));
       return { kind: 'value', value };
     });
@@ -230,10 +231,10 @@ const setrange = defineCommand({
       const before = item === undefined ? '' : textOf(item);
       if (value === '') return { kind: 'integer', value: before.length };
       const length = Math.max(before.length, offset + value.length);
-      if (length > MAX_VALUE_BYTES) return TOO_LONG;
+      if (length > MAX_VALUE_BYTES) return STRING_TOO_LONG;
       const zeros = Math.max(0, offset - before.length);
       if (!database.mayLook(Math.floor(length / COPIED_BYTES)) || !database.mayAnswer(0, zeros))
-        return TOO_MUCH;
+        return ANSWER_TOO_LARGE;
       database.put(key, overwriteText(before, offset, value), item === undefined ? null : expiryOf(item));
       return { kind: 'integer', value: length };
     });
@@ -275,9 +276,9 @@ const getex = defineCommand({
       if (item === undefined) return NONE;
       const relative = typeof expiry === 'string' ? null : addIntegers(database.time, expiry);
       const until = at === null ? relative : groupTimeOf(database, at);
-      if (until === null && typeof expiry !== 'string') return TOO_LATE;
+      if (until === null && typeof expiry !== 'string') return INVALID_EXPIRY;
       const value = textOf(item);
-      if (!database.mayAnswer(1, value.length)) return TOO_MUCH;
+      if (!database.mayAnswer(1, value.length)) return ANSWER_TOO_LARGE;
       if (at !== null || expiry !== 'keep') database.expire(key, until);
       return { kind: 'value', value };
     });
@@ -373,7 +374,7 @@ const getrange = defineQuery({
         return Math.max(0, Number(each) < 0 ? Number(each) + value.length : Number(each));
       });
       const part = value.slice(first, (last ?? 0) + 1);
-      return database.mayAnswer(1, part.length) ? { kind: 'value', value: part } : TOO_MUCH;
+      return database.mayAnswer(1, part.length) ? { kind: 'value', value: part } : ANSWER_TOO_LARGE;
     });
   },
 });
@@ -433,7 +434,7 @@ function valueAt(database: Database, key: string): KvResult {
   return database.text(key, (item) => {
     if (item === undefined) return NONE;
     const value = textOf(item);
-    return database.mayAnswer(1, value.length) ? { kind: 'value', value } : TOO_MUCH;
+    return database.mayAnswer(1, value.length) ? { kind: 'value', value } : ANSWER_TOO_LARGE;
   });
 }
 

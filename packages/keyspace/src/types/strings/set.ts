@@ -3,7 +3,7 @@ import type { Database } from '../../operation/database.ts';
 import { emitSet } from '../../operation/events.ts';
 import { boolean, expiry, integer, oneOf, rest, text } from '../../operation/fields.ts';
 import { defineCommand, packedCodec } from '../../operation/operation.ts';
-import { type KvResult, NONE, OK, TOO_LATE } from '../../operation/result.ts';
+import { INVALID_EXPIRY, type KvResult, NONE, OK } from '../../operation/result.ts';
 import { writesKey } from '../../operation/touches.ts';
 import { addIntegers, type KvInteger } from '../../storage/values/integer.ts';
 import { textOf } from '../../storage/values/item.ts';
@@ -71,7 +71,7 @@ export const set = defineCommand({
       at = until ?? null;
     } else if (expiry !== 'never') {
       at = addIntegers(database.time, expiry);
-      if (at === null) return TOO_LATE;
+      if (at === null) return INVALID_EXPIRY;
     }
     if (when !== 'always' && (when === 'nx') !== (until === undefined)) return before ?? NONE;
     database.put(key, value, at);

@@ -1,4 +1,4 @@
-import { latin1Of, passingBytes, writeText } from '../../storage/values/latin1-bytes.ts';
+import { allocatePooled, latin1Of, writeText } from '../../storage/values/latin1-bytes.ts';
 
 /*
  * V8 concatenates strings lazily, and allocates the result in the heap when it is first read. A node would then count too little memory,
@@ -17,7 +17,7 @@ const appendedLengths = new Set<number>();
 
 /** Returns `before` with `value` written at `offset`. If `before` is shorter than `offset`, it is first padded with zero bytes. */
 export function overwriteText(before: string, offset: number, value: string): string {
-  const bytes = passingBytes(Math.max(before.length, offset + value.length));
+  const bytes = allocatePooled(Math.max(before.length, offset + value.length));
   bytes.fill(0, before.length);
   writeText(bytes, before, 0);
   writeText(bytes, value, offset);

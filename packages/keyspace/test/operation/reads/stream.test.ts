@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { type KvCommand, KvMachine, type KvQuery, type KvResult, KvStream } from '../../../src/index.ts';
-import { isQueryNumber, operations } from '../../../src/machine/operations.ts';
+import { isQueryOpcode, operations } from '../../../src/machine/operations.ts';
 import { MAX_DIRECT_STEPS, MAX_PAGE_STEPS } from '../../../src/operation/reads/stream.ts';
-import { TOO_MUCH, WRONG_TYPE } from '../../../src/operation/result.ts';
+import { ANSWER_TOO_LARGE, WRONG_TYPE } from '../../../src/operation/result.ts';
 import { OrderedTree } from '../../../src/storage/tree/index.ts';
 import { Walk } from '../../../src/storage/tree/walk.ts';
 
@@ -166,7 +166,7 @@ describe('a large read', () => {
     const streamed = operations.filter((each) => each.list !== undefined);
     const covered = [...EXACT, ...RANDOM.map(([query]) => query)].map(({ op }) => op);
     expect(new Set(covered)).toEqual(new Set(streamed.map(({ op }) => op)));
-    expect(streamed.every(({ number }) => isQueryNumber(number))).toBe(true);
+    expect(streamed.every(({ number }) => isQueryOpcode(number))).toBe(true);
   });
 
   it('returns what the query returned when the stream was opened, despite later writes', () => {
@@ -225,14 +225,14 @@ describe('a large read', () => {
     const values = Array<string>(70).fill('v'.repeat(1024 * 1024));
     long.apply({ op: 'push', key: 'list', side: 'left', when: 'always', values }, { time: 0 });
     const query = { op: 'lrange', key: 'list', from: 0, to: -1 } as const;
-    expect(long.query(query)).toBe(TOO_MUCH);
+    expect(long.query(query)).toBe(ANSWER_TOO_LARGE);
     const pages = [...streamOf(long.read(query)).pages()];
     expect(pages.map((page) => itemsIn(page).length)).toEqual(values.map(() => 1));
   });
 
   it('ends with an error instead of a stream', () => {
     expect(machine.read({ op: 'scombine', how: 'union', keys: ['set', 'list'], limit: 0 })).toBe(WRONG_TYPE);
-    expect(machine.read({ op: 'srandom', key: 'set', seed: 1, count: -(2n ** 62n) })).toBe(TOO_MUCH);
+    expect(machine.read({ op: 'srandom', key: 'set', seed: 1, count: -(2n ** 62n) })).toBe(ANSWER_TOO_LARGE);
   });
 
   it('lists the keys that exist and match', () => {

@@ -5,7 +5,7 @@ import { LiveDatabases } from '../../../src/machine/live-database.ts';
 import { KvSnapshot } from '../../../src/machine/snapshot.ts';
 import { Turn } from '../../../src/machine/turn.ts';
 import { OK } from '../../../src/operation/result.ts';
-import { scoreOrder, scoreText } from '../../../src/storage/entries/number-text.ts';
+import { encodeScore, scoreOrder } from '../../../src/storage/entries/number-text.ts';
 import { type Content, TYPES, type Type } from '../../../src/storage/entries/types.ts';
 import { type KvItem, textOf } from '../../../src/storage/values/item.ts';
 
@@ -87,7 +87,7 @@ const step: fc.Arbitrary<Step> = fc.record({
 /** Returns the item that a type stores for a member. */
 function itemOf(type: Type, value: string, number: number, expiry: number, time: number): KvItem {
   if (type === 'set') return '';
-  if (type === 'zset') return scoreText(number) + (value === '' ? '' : `\x01${value}`);
+  if (type === 'zset') return encodeScore(number) + (value === '' ? '' : `\x01${value}`);
   return type === 'hash' && expiry > 15 ? { value, at: time + expiry - 15 } : value;
 }
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { type KvCommand, KvMachine, takenIn } from '../../../src/index.ts';
+import { decodeTakenJobs, type KvCommand, KvMachine } from '../../../src/index.ts';
 import { NO_EXTRAS, NO_TERMS } from '../../../src/types/jobs/job-options.ts';
 import { QUEUE_PARTS } from '../../../src/types/jobs/queue-keys.ts';
 
@@ -51,7 +51,7 @@ class Group {
   }
 
   take(count = 1_000) {
-    return takenIn(this.apply({ op: 'takejobs', name, terms: NO_TERMS, count, suspect: false })).jobs;
+    return decodeTakenJobs(this.apply({ op: 'takejobs', name, terms: NO_TERMS, count, suspect: false })).jobs;
   }
 
   setLead(ms: number): void {

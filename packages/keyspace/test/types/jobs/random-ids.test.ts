@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import {
+  decodeTakenJobs,
   type KvCommand,
   KvMachine,
   kvCommands,
   needsVersion,
-  takenIn,
   withRandomJobIds,
 } from '../../../src/index.ts';
 import { NO_TERMS } from '../../../src/types/jobs/job-options.ts';
-import { shownId } from '../../../src/types/jobs/job-record.ts';
+import { formatJobId } from '../../../src/types/jobs/job-record.ts';
 
 /** A command of machine version 5, and the checkpoint items that it leads to at time 1,000. Released bytes must never change. */
 const SAMPLE = {
@@ -49,8 +49,8 @@ describe('jobs with random ids', () => {
     snapshot.append(items.map(([key, value]) => ({ key: bytesOf(key), value: bytesOf(value) })));
     machine.installSnapshot(snapshot);
     machine.apply({ ...put, payloads: ['c'] }, { time: 1_000 });
-    const { jobs } = takenIn(machine.apply(take, { time: 1_000 }));
-    expect(jobs.map(({ id, value }) => [shownId(id), value])).toEqual([
+    const { jobs } = decodeTakenJobs(machine.apply(take, { time: 1_000 }));
+    expect(jobs.map(({ id, value }) => [formatJobId(id), value])).toEqual([
       [`1000000-${0xfffefdfc}`, 'a'],
       [`1000001-${0x00010203}`, 'b'],
       ['1000002-0', 'c'],
@@ -61,6 +61,6 @@ describe('jobs with random ids', () => {
     const machine = new KvMachine();
     const short = { ...command, random: 'seven..' } as KvCommand;
     expect(machine.apply(short, { time: 1_000 })).toMatchObject({ kind: 'error' });
-    expect(takenIn(machine.apply(take, { time: 1_000 })).jobs).toEqual([]);
+    expect(decodeTakenJobs(machine.apply(take, { time: 1_000 })).jobs).toEqual([]);
   });
 });

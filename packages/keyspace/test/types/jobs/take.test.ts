@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { KvMachine, takenIn } from '../../../src/index.ts';
+import { decodeTakenJobs, KvMachine } from '../../../src/index.ts';
 import { NO_EXTRAS, NO_TERMS } from '../../../src/types/jobs/job-options.ts';
 
 const name = 'q';
@@ -21,13 +21,14 @@ function withLargeJobs(): KvMachine {
 
 it('a take promotes at most 16 MiB of delayed jobs, and leases none until all that are due are promoted', () => {
   const machine = withLargeJobs();
-  const leased = () => takenIn(machine.apply({ ...take, count: 1 }, { time: 2_000 })).jobs.length;
+  const leased = () => decodeTakenJobs(machine.apply({ ...take, count: 1 }, { time: 2_000 })).jobs.length;
   expect([leased(), leased(), leased()]).toEqual([0, 0, 1]);
 });
 
 it('a take recovers at most 16 MiB of jobs whose leases have expired', () => {
   const machine = withLargeJobs();
   for (let i = 0; i < 42; i++) machine.apply(take, { time: 2_000 });
-  const recovered = () => takenIn(machine.apply({ ...take, count: 0 }, { time: 4_000 })).expired.length;
+  const recovered = () =>
+    decodeTakenJobs(machine.apply({ ...take, count: 0 }, { time: 4_000 })).expired.length;
   expect([recovered(), recovered(), recovered()]).toEqual([16, 16, 8]);
 });

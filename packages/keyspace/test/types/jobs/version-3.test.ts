@@ -9,7 +9,7 @@ import {
   needsMemory,
   needsVersion,
 } from '../../../src/index.ts';
-import { deadIn, idOf, jobId, shownId } from '../../../src/types/jobs/job-record.ts';
+import { decodeDeadJob, formatJobId, jobId, parseJobId } from '../../../src/types/jobs/job-record.ts';
 
 type Settle = Extract<KvCommand, { op: 'settle' }>;
 
@@ -66,7 +66,8 @@ function stateOf(machine: KvMachine, name: string): unknown {
     open: open?.kind === 'integer' ? open.value : open,
     dead: dead?.kind === 'integer' ? dead.value : dead,
     numbers:
-      members?.kind === 'scored' && members.members.map((each) => Number(deadIn(each?.value ?? '').payload)),
+      members?.kind === 'scored' &&
+      members.members.map((each) => Number(decodeDeadJob(each?.value ?? '').payload)),
   };
 }
 
@@ -221,10 +222,10 @@ describe('a job queue', () => {
       [1_798_140_000_000_123, 4_000_000_000],
     ] as const) {
       const id = jobId(token, place);
-      expect(shownId(id)).toBe(`${token}-${place}`);
-      expect(idOf(shownId(id))).toBe(id);
+      expect(formatJobId(id)).toBe(`${token}-${place}`);
+      expect(parseJobId(formatJobId(id))).toBe(id);
     }
     expect(jobId(9, 1) < jobId(10, 0)).toBe(true);
-    expect([idOf('x'), idOf('1'), idOf('-1-0')]).toEqual([null, null, null]);
+    expect([parseJobId('x'), parseJobId('1'), parseJobId('-1-0')]).toEqual([null, null, null]);
   });
 });

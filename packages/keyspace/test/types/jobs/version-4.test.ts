@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { type KvCommand, KvMachine, kvCommands, takenIn } from '../../../src/index.ts';
+import { decodeTakenJobs, type KvCommand, KvMachine, kvCommands } from '../../../src/index.ts';
 import { NO_TERMS } from '../../../src/types/jobs/job-options.ts';
 import { jobId } from '../../../src/types/jobs/job-record.ts';
 import { JOBS_SAMPLE } from '../locks/version-4.sample.ts';
@@ -70,10 +70,14 @@ it('a checkpoint of version 4 opens with its keys, options, schedules and limits
   snapshot.append(items.map(([key, value]) => ({ key: bytesOf(key), value: bytesOf(value) })));
   machine.installSnapshot(snapshot);
   const apply = (command: KvCommand) => machine.apply(command, { time: 4_000 });
-  expect(takenIn(apply(take)).jobs).toEqual([]);
+  expect(decodeTakenJobs(apply(take)).jobs).toEqual([]);
   apply({ op: 'finish', name, id: idOf(1), token: 1_600_000, result: '' });
-  expect(takenIn(apply(take)).jobs).toMatchObject([{ value: 'parked', key: 'b', dedupKey: '3', extras }]);
-  expect(takenIn(apply({ ...take, name: 's' })).jobs).toMatchObject([{ value: '{"scheduledAt":2500}' }]);
+  expect(decodeTakenJobs(apply(take)).jobs).toMatchObject([
+    { value: 'parked', key: 'b', dedupKey: '3', extras },
+  ]);
+  expect(decodeTakenJobs(apply({ ...take, name: 's' })).jobs).toMatchObject([
+    { value: '{"scheduledAt":2500}' },
+  ]);
   expect(apply(LOG.at(-2) as KvCommand)).toMatchObject({
     results: [{ value: 0 }, { value: 2 }, { value: 500 }, { value: 4_500 }],
   });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { type KvCommand, KvMachine, kvCommands, needsVersion, takenIn } from '../../../src/index.ts';
-import { notesIn } from '../../../src/types/jobs/job-notes.ts';
+import { decodeTakenJobs, type KvCommand, KvMachine, kvCommands, needsVersion } from '../../../src/index.ts';
+import { decodeJobNotes } from '../../../src/types/jobs/job-notes.ts';
 import { NO_EXTRAS, NO_TERMS } from '../../../src/types/jobs/job-options.ts';
 import { jobId } from '../../../src/types/jobs/job-record.ts';
 import { QUEUES_SAMPLE } from './version-5.sample.ts';
@@ -110,7 +110,7 @@ describe('the queue operations of version 5', () => {
     const items = QUEUES_SAMPLE.items.map((item) => item.split(' '));
     snapshot.append(items.map(([key, value]) => ({ key: bytesOf(key), value: bytesOf(value) })));
     machine.installSnapshot(snapshot);
-    const taken = (time: number) => takenIn(machine.apply(take(9), { time })).jobs;
+    const taken = (time: number) => decodeTakenJobs(machine.apply(take(9), { time })).jobs;
     machine.apply(
       { op: 'settle', name, id: first(3), token: 1_400_000, how: 'back', delay: 0, reason: '' },
       { time: 3_000 },
@@ -118,7 +118,9 @@ describe('the queue operations of version 5', () => {
     expect(taken(3_999)).toEqual([]);
     expect(taken(4_000)).toMatchObject([{ id: first(7), value: 'behind' }]);
     const errors = [{ attempt: 1, time: 1_500, reason: 'down' }];
-    expect(taken(6_400).map(({ notes }) => notesIn(notes))).toEqual([{ trace: 'trace', run: '', errors }]);
+    expect(taken(6_400).map(({ notes }) => decodeJobNotes(notes))).toEqual([
+      { trace: 'trace', run: '', errors },
+    ]);
   });
 });
 
@@ -162,9 +164,9 @@ describe('dead jobs', () => {
   const kill = (group: Group, count: number): void => {
     group.apply(add({ payloads: many(count, String), trace: 'trace' }));
     for (
-      let jobs = takenIn(group.apply(take(count))).jobs;
+      let jobs = decodeTakenJobs(group.apply(take(count))).jobs;
       jobs.length > 0;
-      jobs = takenIn(group.apply(take(count))).jobs
+      jobs = decodeTakenJobs(group.apply(take(count))).jobs
     )
       for (const { id, token } of jobs) group.apply({ op: 'bury', name, id, token, reason: '', error: '' });
   };
@@ -199,11 +201,11 @@ it('a throttled key with unlimited concurrency keeps its backlog in its wait que
   group.apply(limits({ keyRate: [3, 1_000] }));
   group.apply(add({ payloads: many(500, String), keys: many(500, () => 'busy') }));
   for (let window = 0; window < 5; window++) {
-    const values = takenIn(group.apply(take(100))).jobs.map(({ value }) => Number(value));
+    const values = decodeTakenJobs(group.apply(take(100))).jobs.map(({ value }) => Number(value));
     expect(values).toEqual(many(3, (at) => 3 * window + at));
     expect(group.stats().delayed).toBe(1);
     group.apply(add({ keys: [`other ${window}`] }));
-    expect(takenIn(group.apply(take(100))).jobs).toMatchObject([{ value: 'job' }]);
+    expect(decodeTakenJobs(group.apply(take(100))).jobs).toMatchObject([{ value: 'job' }]);
     group.advance(1_000);
   }
 });
@@ -229,9 +231,9 @@ it('a job keeps its last ten errors, each cut at a whole character', () => {
   group.apply(add({ terms: { ...NO_TERMS, attempts: 99 } }));
   const reason = Buffer.from('€'.repeat(200)).toString('latin1');
   for (let attempt = 1; attempt <= 12; attempt++)
-    for (const { id, token } of takenIn(group.apply(take(1))).jobs)
+    for (const { id, token } of decodeTakenJobs(group.apply(take(1))).jobs)
       group.apply({ op: 'failjob', name, id, token, delay: 0, reason });
-  const { errors } = notesIn(takenIn(group.apply(take(1))).jobs[0]?.notes);
+  const { errors } = decodeJobNotes(decodeTakenJobs(group.apply(take(1))).jobs[0]?.notes);
   expect(errors.map(({ attempt }) => attempt)).toEqual(many(10, (at) => at + 3));
   expect(Buffer.from(errors[0]?.reason ?? '', 'latin1').toString()).toBe('€'.repeat(166));
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { type KvCommand, KvMachine, takenIn } from '../../../src/index.ts';
+import { decodeTakenJobs, type KvCommand, KvMachine } from '../../../src/index.ts';
 import { NO_EXTRAS, NO_TERMS } from '../../../src/types/jobs/job-options.ts';
 import { jobId } from '../../../src/types/jobs/job-record.ts';
 import { QUEUE_PARTS } from '../../../src/types/jobs/queue-keys.ts';
@@ -93,7 +93,9 @@ describe('a queue at version 6', () => {
     expect(oldestWaitingAt(machine)).toBe(1_150);
     const lease = { name, id: jobId(1_000_000, 0), token: 1_200_000 };
     machine.apply({ op: 'settle', ...lease, how: 'back', delay: 0, reason: '' }, { time: 2_000 });
-    expect(takenIn(machine.apply(take(9), { time: 2_000 })).jobs).toMatchObject([{ value: 'behind' }]);
+    expect(decodeTakenJobs(machine.apply(take(9), { time: 2_000 })).jobs).toMatchObject([
+      { value: 'behind' },
+    ]);
   });
 
   it('gives the results of release 0.4.0 while version 5 is active', () => {

@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
 import {
-  deadIn,
+  decodeDeadJob,
+  decodeTakenJobs,
   downgrade,
   type KvCommand,
   KvMachine,
   kvCommands,
   needsVersion,
-  takenIn,
 } from '../../../src/index.ts';
 import { jobId, NO_HEADER } from '../../../src/types/jobs/job-record.ts';
 import { SAMPLE } from './version-4.sample.ts';
@@ -68,14 +68,14 @@ it('a checkpoint of version 4 opens with its waiters, suspects, options and erro
   const apply = (command: KvCommand) => machine.apply(command, { time: 4_000 });
   const state = machine.query({ op: 'jobs', name: 'q', after: null, dead: 1 });
   const dead = state.kind === 'results' ? state.results[3] : undefined;
-  expect(deadIn((dead?.kind === 'scored' && dead.members[0]?.value) || '')).toEqual({
+  expect(decodeDeadJob((dead?.kind === 'scored' && dead.members[0]?.value) || '')).toEqual({
     attempt: 1,
     header: { ...NO_HEADER, isTracked: true, terms },
     reason: 'Error: no',
     error: '{"name":"Error"}',
     payload: 'dead',
   });
-  expect(takenIn(apply({ ...take, suspect: true })).jobs).toMatchObject([
+  expect(decodeTakenJobs(apply({ ...take, suspect: true })).jobs).toMatchObject([
     { value: 'suspect', attempt: 3, lostLeases: 2, terms },
   ]);
   // The version 3 `take` operation returns the job's payload without its header.

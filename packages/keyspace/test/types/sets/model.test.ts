@@ -2,7 +2,7 @@ import { THOROUGH } from '@smalti/config/thorough';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type KvCommand, KvMachine, type KvResult, kvCommands } from '../../../src/index.ts';
-import { Draw } from '../../../src/operation/reads/draw.ts';
+import { CommandRandom } from '../../../src/operation/reads/command-random.ts';
 
 const key = fc.constantFrom('a', 'b', 'c');
 const keys = fc.array(key, { minLength: 1, maxLength: 4 });
@@ -108,8 +108,8 @@ describe('random sampling', () => {
   it('is the same for the same seed, and uniform', () => {
     const counts = new Map<number, number>();
     for (let seed = 0; seed < 6_000; seed++) {
-      const drawn = new Draw(seed).several(2, 4);
-      expect(drawn).toEqual(new Draw(seed).several(2, 4));
+      const drawn = new CommandRandom(seed).several(2, 4);
+      expect(drawn).toEqual(new CommandRandom(seed).several(2, 4));
       const pair = (drawn[0] ?? 0) * 10 + (drawn[1] ?? 0);
       counts.set(pair, (counts.get(pair) ?? 0) + 1);
     }

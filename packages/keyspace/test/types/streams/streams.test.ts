@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import {
+  decodeStreamEntry,
   demandsOf,
-  entryIn,
   type KvCommand,
   KvMachine,
   type KvResult,
@@ -37,7 +37,7 @@ function withEntries(count: number, value = 'v'): KvMachine {
 
 function idsIn(result: KvResult): string[] {
   const tokens = result.kind === 'values' ? result.values : [];
-  return tokens.flatMap((token) => (token?.startsWith('e') ? entryIn(token).id : []));
+  return tokens.flatMap((token) => (token?.startsWith('e') ? decodeStreamEntry(token).id : []));
 }
 
 describe('a stream', () => {

@@ -26,7 +26,7 @@ function awaitsVoters({ now, awaitsVotersUntil, log, bonded, options }: Core): b
  * Returns the nodes that a candidate asks for votes. Without a quorum of votes that are not marked as doubtful, the candidate needs the
  * votes of all these nodes.
  */
-export function neededBy({ log, witnesses }: Core): MemberKey[] {
+export function nodesAskedForVotes({ log, witnesses }: Core): MemberKey[] {
   const needed = neededInDoubt(log.configuration);
   return witnesses.size === 0 ? needed : [...new Set([...needed, ...witnesses])];
 }
@@ -36,7 +36,7 @@ export function neededBy({ log, witnesses }: Core): MemberKey[] {
  * no leader since. That candidate may have lost entries that this node has, and cannot lead without them. A non-voting leader hands over
  * as soon as a voter has the leader's whole log (Thesis §4.2.2).
  */
-export function standsIn({ rejectedPreVoteAt, leaderContactAt }: Core): boolean {
+export function shouldCampaignAsStandIn({ rejectedPreVoteAt, leaderContactAt }: Core): boolean {
   return rejectedPreVoteAt > leaderContactAt;
 }
 

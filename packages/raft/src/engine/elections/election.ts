@@ -6,12 +6,12 @@ import { forgetReads } from '../reads/reads.ts';
 import { broadcastAppends, newPeer, trackedPeers } from '../replication/replication.ts';
 import { type Core, diskIsStalled, isSelfVoter, note, resetElectionTimer, send } from '../state/core.ts';
 import { hasQuorum, quorumIsLost, votersOf } from '../state/quorum.ts';
-import { endSession, forgetKept } from '../sync-session/session-state.ts';
+import { dropBufferedEntries, endSession } from '../sync-session/session-state.ts';
 import { boundClock } from '../time/calendar.ts';
 import { forgetClocks, noteClock } from '../time/group-time.ts';
 import { excuseDowntime } from '../time/time-jumps.ts';
 import { stepDownBackoffMs } from '../timing.ts';
-import { isDoubtful, neededBy, standsIn } from './doubt.ts';
+import { isDoubtful, nodesAskedForVotes, shouldCampaignAsStandIn } from './doubt.ts';
 import { beginMeasuring, noteSuccession } from './slow-leader.ts';
 import { isResponsive, successors } from './transfer.ts';
 
@@ -38,7 +38,7 @@ export function becomeFollower(core: Core, term: Term, leader: MemberKey | null)
     // Entries that a sync session fetched, and those up to the log's base, are committed, so every leader has them.
     const fetched = core.session?.end.index ?? 0;
     core.verified = Math.max(core.commit, core.log.base.index, fetched) as Index;
-    forgetKept(core);
+    dropBufferedEntries(core);
     core.matchedCommit = 0 as Index;
     core.announced = 0 as Index;
     // Committed entries always match, so acknowledging them would not answer the leader's first probe.
@@ -101,7 +101,7 @@ export function handOver(core: Core, why: string): void {
 /** Handles an election timeout by starting a pre-vote, so that a node that cannot win disrupts no leader (Thesis §9.6). */
 export function campaign(core: Core): void {
   resetElectionTimer(core);
-  const mayLead = isSelfVoter(core) || standsIn(core);
+  const mayLead = isSelfVoter(core) || shouldCampaignAsStandIn(core);
   if (core.suspended || isCampaignPostponed(core)) return;
   if (!mayLead || core.disk.full || diskIsStalled(core)) {
     if (core.role !== 'follower') becomeFollower(core, core.term, null);
@@ -138,7 +138,7 @@ function startElection(core: Core, transfer = false): void {
 }
 
 function ask(core: Core, question: PreVote | Vote): void {
-  for (const member of neededBy(core)) {
+  for (const member of nodesAskedForVotes(core)) {
     if (member !== core.options.self) send(core, member, question);
   }
 }
@@ -196,14 +196,14 @@ export function handleVoteReply(core: Core, from: MemberKey, message: VoteReply)
 
 /**
  * A candidate wins with a quorum of votes that are not marked as doubtful, or with all votes. A unanimous election cannot miss a
- * committed entry that one of the nodes in `neededBy` still has. It can miss one that only other nodes have, if a loss of data spans a
+ * committed entry that one of the nodes in `nodesAskedForVotes` still has. It can miss one that only other nodes have, if a loss of data spans a
  * change of the voters; docs/internals/quorums.md lists those cases.
  */
 function countVotes(core: Core): void {
   const { configuration } = core.log;
   const sure = (key: MemberKey): boolean => core.votes.get(key) === 'granted';
   const any = (key: MemberKey): boolean => sure(key) || core.votes.get(key) === 'doubtful';
-  if (hasQuorum(configuration, sure) || neededBy(core).every(any)) {
+  if (hasQuorum(configuration, sure) || nodesAskedForVotes(core).every(any)) {
     if (core.role === 'pre-candidate') startElection(core);
     else becomeLeader(core);
   } else if (quorumIsLost(configuration, (key) => core.votes.get(key) === 'refused')) {

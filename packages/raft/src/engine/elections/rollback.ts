@@ -1,5 +1,5 @@
 import type { MemberKey, Term } from '@smalti/core';
-import { type Core, isAbsurd, note } from '../state/core.ts';
+import { type Core, isImplausibleTerm, note } from '../state/core.ts';
 import { becomeFollower, stepDown } from './election.ts';
 
 /**
@@ -26,5 +26,5 @@ export function distrust(core: Core, witness: MemberKey | null, term: Term): voi
   if (witness !== null) core.witnesses.add(witness);
   core.outbox = core.outbox.filter(({ message }) => !('doubtful' in message) || message.doubtful);
   if (core.role !== 'follower') stepDown(core, 'its data directory was rolled back');
-  if (term > core.term && !isAbsurd(core, term)) becomeFollower(core, term, null);
+  if (term > core.term && !isImplausibleTerm(core, term)) becomeFollower(core, term, null);
 }

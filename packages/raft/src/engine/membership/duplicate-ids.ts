@@ -16,7 +16,7 @@ function running(core: Core, id: string): Member[] {
 }
 
 /** Refuses a joining node whose id belongs to a running member. Returns null otherwise. */
-export function takenName(core: Core, member: Member): ChangeRefusal | null {
+export function refuseDuplicateId(core: Core, member: Member): ChangeRefusal | null {
   const others = running(core, member.id);
   const isNamed = membersOf(core.log.configuration).some((each) => keyOf(each) === keyOf(member));
   const [other] = others;
@@ -28,7 +28,7 @@ export function takenName(core: Core, member: Member): ChangeRefusal | null {
 }
 
 /** Refuses a removal whose id matches two running members. Returns null otherwise. */
-export function unclearName(core: Core, changes: readonly ConfigurationChange[]): ChangeRefusal | null {
+export function refuseAmbiguousId(core: Core, changes: readonly ConfigurationChange[]): ChangeRefusal | null {
   for (const change of changes) {
     const named = change.type === 'remove' ? running(core, change.node) : [];
     if (named.length < 2) continue;

@@ -188,12 +188,12 @@ export function isJoint(configuration: Configuration): boolean {
 }
 
 /** Returns the first configuration of a change: a joint one if the voters differ, and otherwise the target configuration itself. */
-export function entering(from: Configuration, target: Configuration): Configuration {
+export function enterJoint(from: Configuration, target: Configuration): Configuration {
   return sameVoters(from, target) ? target : { ...target, outgoing: from.voters };
 }
 
 /** Returns the final configuration that follows a joint one. */
-export function leaving(joint: Configuration): Configuration {
+export function leaveJoint(joint: Configuration): Configuration {
   return { ...joint, outgoing: [] };
 }
 

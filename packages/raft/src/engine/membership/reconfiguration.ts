@@ -15,13 +15,13 @@ import { nextStamp, stageEntries } from '../persistence.ts';
 import { broadcastAppends, broadcastCommit, newPeer, trackedPeers } from '../replication/replication.ts';
 import { type Core, isRemoved, isSelfVoter, note, outweighs, send } from '../state/core.ts';
 import { hasQuorum, isObserver, isVoter } from '../state/quorum.ts';
-import { takenName, unclearName } from './duplicate-ids.ts';
+import { refuseAmbiguousId, refuseDuplicateId } from './duplicate-ids.ts';
 import {
   type ChangeRefusal,
   type ConfigurationChange,
-  entering,
+  enterJoint,
   isJoint,
-  leaving,
+  leaveJoint,
   sameMembership,
   targetOf,
 } from './membership.ts';
@@ -54,7 +54,7 @@ export function change(
     return { reason: 'not-ready', text: 'the leader has not committed an entry in its term yet' };
   }
   const { configuration, configurationIndex } = core.log;
-  const target = targetOf(isJoint(configuration) ? leaving(configuration) : configuration, changes);
+  const target = targetOf(isJoint(configuration) ? leaveJoint(configuration) : configuration, changes);
   if ('reason' in target) return target;
   const nothing = !isJoint(configuration) && sameMembership(configuration, target);
   if (nothing && configurationIndex <= core.commit) return configurationIndex;
@@ -67,9 +67,11 @@ export function change(
   if (unfit !== null) return unfit;
   const refusal = force
     ? null
-    : (unclearName(core, changes) ?? risk(core, configuration, target) ?? transferIfDemoted(core, target));
+    : (refuseAmbiguousId(core, changes) ??
+      risk(core, configuration, target) ??
+      transferIfDemoted(core, target));
   if (refusal !== null) return refusal;
-  appendConfiguration(core, entering(configuration, target));
+  appendConfiguration(core, enterJoint(configuration, target));
   return core.log.configurationIndex;
 }
 
@@ -77,7 +79,7 @@ export function change(
 function lateFor(core: Core, changes: readonly ConfigurationChange[], asOf: Index): ChangeRefusal | null {
   for (const wanted of changes) {
     if (wanted.type !== 'add') continue;
-    const refusal = outdated(core.log, wanted.member, asOf) ?? takenName(core, wanted.member);
+    const refusal = outdated(core.log, wanted.member, asOf) ?? refuseDuplicateId(core, wanted.member);
     if (refusal !== null) return refusal;
   }
   return null;
@@ -93,7 +95,7 @@ function unfitFor(from: Configuration, target: Configuration): ChangeRefusal | n
     return { reason: 'not-a-member', text: `${stranger.id} must be a learner before it becomes a voter` };
   }
   try {
-    decodeConfiguration(encodeConfiguration(entering(from, target)));
+    decodeConfiguration(encodeConfiguration(enterJoint(from, target)));
     return null;
   } catch (error) {
     return { reason: 'invalid', text: `invalid membership: ${(error as Error).message}` };
@@ -151,7 +153,7 @@ export function settleConfiguration(core: Core): void {
   if (isJoint(configuration) && core.transfer !== null) return;
   core.settled = configurationIndex;
   if (isJoint(configuration)) {
-    appendConfiguration(core, leaving(configuration));
+    appendConfiguration(core, leaveJoint(configuration));
     return;
   }
   const stays = trackedPeers(core);

@@ -3,7 +3,7 @@ import { recordLogEnd } from '../elections/doubt.ts';
 import { becomeFollower } from '../elections/election.ts';
 import type { TermTable } from '../log/term-table.ts';
 import type { Append, CatchUp, Heartbeat } from '../messages.ts';
-import { expectKept, stageEntries, stageTruncation } from '../persistence.ts';
+import { assertMajorityKeptData, stageEntries, stageTruncation } from '../persistence.ts';
 import { recordRound } from '../reads/freshness.ts';
 import { type Core, note, resetElectionTimer, send } from '../state/core.ts';
 import { appendInSession, tableOf, takeCatchUp } from '../sync-session/session.ts';
@@ -15,7 +15,10 @@ import { agreesToRest } from './quiescence.ts';
 /** Accepts the sender of an append, a catch-up request or a heartbeat as the leader of our term. */
 function acceptLeader(core: Core, from: MemberKey, term: Term, logEnd: Index): void {
   const other = core.role === 'leader' ? core.options.self : core.leader;
-  expectKept(other === null || other === from, `there are two leaders in term ${term}, ${other} and ${from}`);
+  assertMajorityKeptData(
+    other === null || other === from,
+    `there are two leaders in term ${term}, ${other} and ${from}`,
+  );
   becomeFollower(core, term, from);
   core.leaderContactAt = core.now;
   resetElectionTimer(core);
@@ -71,7 +74,7 @@ function joinsAt(core: Core, prev: Cursor): Cursor | null {
   if (prev.index < core.log.base.index) return null;
   if (prev.index > core.log.last.index) return core.log.last;
   if (core.log.termAt(prev.index) === prev.term) return null;
-  expectKept(
+  assertMajorityKeptData(
     prev.index > core.commit,
     `the leader, ${core.leader}, contradicts committed entry ${prev.index}`,
   );

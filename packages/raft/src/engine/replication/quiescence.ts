@@ -79,7 +79,7 @@ export function recordPulse(core: Core, peer: MemberKey, at: number): void {
 }
 
 /** Handles a rejected pulse (keepalive). The follower may have another leader, so it is sent a heartbeat. */
-export function objected(core: Core, peer: MemberKey): void {
+export function handlePulseRejection(core: Core, peer: MemberKey): void {
   const progress = core.peers.get(peer);
   if (core.role !== 'leader' || !progress?.resting) return;
   progress.resting = false;

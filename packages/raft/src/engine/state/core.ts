@@ -223,7 +223,7 @@ export interface Core {
 /** A term this far above ours indicates a fault, since no group holds four billion elections. */
 const ABSURD_TERMS = 2 ** 32;
 
-export function isAbsurd(core: Core, term: Term): boolean {
+export function isImplausibleTerm(core: Core, term: Term): boolean {
   return term > core.term + ABSURD_TERMS || !Number.isSafeInteger(term);
 }
 

@@ -5,7 +5,7 @@ import { stageReset } from '../persistence.ts';
 import { type Core, note } from '../state/core.ts';
 import { noteTime } from '../time/group-time.ts';
 import { noteLastStamp } from '../time/time-jumps.ts';
-import { openUnder } from './session-requests.ts';
+import { sessionWithEpoch } from './session-requests.ts';
 import { addAnchor } from './session-state.ts';
 
 /*
@@ -21,7 +21,7 @@ function refuseNow(core: Core): string | null {
 
 /** Returns why the sync session may not install the checkpoint, or null. */
 export function mayInstall(core: Core, epoch: number, anchor: Anchor): string | null {
-  const session = openUnder(core, epoch);
+  const session = sessionWithEpoch(core, epoch);
   if (typeof session === 'string') return session;
   const { at, root } = anchor;
   const busy = refuseNow(core);

@@ -7,7 +7,7 @@ import type { Session } from '../state/substates.ts';
 /* Requests from sync sessions. Each is validated against the leaders' announcements and the disk. A refused request changes nothing. */
 
 /** Returns the open session with this epoch, or the reason why there is none. */
-export function openUnder(core: Core, epoch: number): Session | string {
+export function sessionWithEpoch(core: Core, epoch: number): Session | string {
   const { session } = core;
   if (session !== null && session.epoch === epoch) return session;
   return session === null
@@ -17,7 +17,7 @@ export function openUnder(core: Core, epoch: number): Session | string {
 
 /** Appends committed entries for a session. Returns the reason for a refusal, or null. */
 export function appendCommitted(core: Core, epoch: number, entries: readonly Entry[]): string | null {
-  const session = openUnder(core, epoch);
+  const session = sessionWithEpoch(core, epoch);
   if (typeof session === 'string') return session;
   if (!session.lacks) return 'the session is repairing the state: the log has no missing entries';
   const refusal = refuseRun(core, session, entries);
@@ -63,7 +63,7 @@ function refuseRun(core: Core, session: Session, entries: readonly Entry[]): str
 
 /** Raises the commit index for a session. Returns the reason for a refusal, or null. */
 export function commitInSession(core: Core, epoch: number, at: Cursor): string | null {
-  const session = openUnder(core, epoch);
+  const session = sessionWithEpoch(core, epoch);
   if (typeof session === 'string') return session;
   const most = Math.min(session.end.index, session.ceiling, core.disk.durable);
   if (at.index > most) return `${at.index} is beyond the last verified, announced and durable entry, ${most}`;
@@ -75,7 +75,7 @@ export function commitInSession(core: Core, epoch: number, at: Cursor): string |
 
 /** Ends a session and appends the buffered entries from the leader, if they fit. Returns the reason for a refusal, or null. */
 export function finishSession(core: Core, epoch: number, at: Cursor): string | null {
-  const session = openUnder(core, epoch);
+  const session = sessionWithEpoch(core, epoch);
   if (typeof session === 'string') return session;
   const { log, disk } = core;
   if (session.repairs) return 'the state is corrupt: a checkpoint must be installed';

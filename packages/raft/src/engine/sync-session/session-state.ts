@@ -34,14 +34,14 @@ export function raiseCeiling(core: Core, term: Term, leaderCommit: Index): void 
 }
 
 /** Drops the buffered entries after a change of term or leader, because they may never be committed. The session continues. */
-export function forgetKept(core: Core): void {
+export function dropBufferedEntries(core: Core): void {
   if (core.session === null) return;
   core.session.kept = null;
   core.session.ticket = 0;
 }
 
 /** Ends the sync session because replication has closed the gap in the log, unless the state still needs repair. */
-export function endLack(core: Core): void {
+export function endSessionAfterGapClosed(core: Core): void {
   const { session } = core;
   if (session?.repairs !== true) {
     endSession(core, 'replication');

@@ -4,7 +4,7 @@ import { TermTable } from '../log/term-table.ts';
 import type { Append, CatchUp } from '../messages.ts';
 import { type Core, send } from '../state/core.ts';
 import type { Session } from '../state/substates.ts';
-import { addAnchor, endLack, raiseCeiling } from './session-state.ts';
+import { addAnchor, endSessionAfterGapClosed, raiseCeiling } from './session-state.ts';
 
 /*
  * The follower's side of catching up. A sync session is open while this node lacks committed entries that the leader does not have in
@@ -142,7 +142,7 @@ export function appendInSession(core: Core, from: MemberKey, message: Append, jo
     const last = message.entries.at(-1);
     const awaitsVoters =
       last !== undefined && last.index > log.base.index && log.termAt(last.index) !== last.term;
-    if (awaitsVoters) endLack(core);
+    if (awaitsVoters) endSessionAfterGapClosed(core);
     return false;
   }
   const { kept } = session;

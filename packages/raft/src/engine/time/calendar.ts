@@ -66,14 +66,14 @@ function slowestClock({ clocks }: Core, own: number): number {
 }
 
 /** A change of the lead of group time over calendar time, in milliseconds. */
-export interface LeadChange {
+export interface CalendarLeadChange {
   readonly leadMs: number;
   /** The lead that is replaced. It dates the earlier entries, even if the tick that set it is compacted. */
   readonly previousMs: number;
 }
 
 /** Returns the payload of a tick that sets the lead. It starts with a jump of 0. */
-export function leadPayload({ leadMs, previousMs }: LeadChange): Uint8Array {
+export function leadPayload({ leadMs, previousMs }: CalendarLeadChange): Uint8Array {
   const payload = new Uint8Array(JUMP_BYTES + 2 * LEAD_BYTES);
   const view = new DataView(payload.buffer);
   writeSafeInteger(view, JUMP_BYTES, leadMs);
@@ -88,7 +88,7 @@ export function leadIn(payload: Uint8Array): number | null {
 }
 
 /** Returns the change of the lead in a tick's payload; null if it has none. */
-export function leadChangeIn(payload: Uint8Array): LeadChange | null {
+export function decodeCalendarLeadChange(payload: Uint8Array): CalendarLeadChange | null {
   const [leadMs, previousMs] = [leadIn(payload), leadIn(payload.subarray(LEAD_BYTES))];
   return leadMs === null || previousMs === null ? null : { leadMs, previousMs };
 }

@@ -56,7 +56,7 @@ function excuseJump(core: Core, stamp: number): void {
 }
 
 /** Leader only: returns the tick entry that must precede an entry with this timestamp, or null if group time has not jumped. */
-export function sealJump(core: Core, stamp: number): Entry | null {
+export function tickForTimeJump(core: Core, stamp: number): Entry | null {
   const ceiling = ceilingOf(core);
   if (stamp <= ceiling) return null;
   excuseJump(core, stamp);

@@ -1,6 +1,6 @@
 import type {
+  ChunkName,
   Manifest,
-  PartName,
   PluginDescriptor,
   SmaltiError,
   SnapshotLease,
@@ -9,7 +9,7 @@ import type {
 } from '@smalti/core';
 
 /** Returns a chunk name made of one repeated digit. */
-export const part = (digit: number): PartName => digit.toString(16).repeat(64) as PartName;
+export const chunkName = (digit: number): ChunkName => digit.toString(16).repeat(64) as ChunkName;
 
 /** An in-memory snapshot store whose operations complete when the test releases them. */
 export class FakeSnapshots implements SnapshotStore {
@@ -19,32 +19,32 @@ export class FakeSnapshots implements SnapshotStore {
     contract: 'snapshot-store',
     contractVersion: 1,
   };
-  readonly parts = new Map<PartName, Uint8Array>();
+  readonly chunks = new Map<ChunkName, Uint8Array>();
   readonly all: Manifest[] = [];
   /** If set, reads fail with this error. */
   refusal: SmaltiError | null = null;
   readonly gets: (() => void)[] = [];
   readonly puts: ((error?: SmaltiError) => void)[] = [];
-  readonly leases: { readonly root: PartName | null; until: number; released: boolean }[] = [];
+  readonly leases: { readonly root: ChunkName | null; until: number; released: boolean }[] = [];
 
   manifests(): readonly Manifest[] {
     return this.all;
   }
 
-  has(name: PartName): boolean {
-    return this.parts.has(name);
+  has(name: ChunkName): boolean {
+    return this.chunks.has(name);
   }
 
-  get(name: PartName, done: StoreCallback<Uint8Array | null>): void {
+  get(name: ChunkName, done: StoreCallback<Uint8Array | null>): void {
     this.gets.push(() => {
-      if (this.refusal === null) done(null, this.parts.get(name) ?? null);
+      if (this.refusal === null) done(null, this.chunks.get(name) ?? null);
       else done(this.refusal, null);
     });
   }
 
-  put(parts: ReadonlyMap<PartName, Uint8Array>, done: StoreCallback): void {
+  put(chunks: ReadonlyMap<ChunkName, Uint8Array>, done: StoreCallback): void {
     this.puts.push((error) => {
-      if (error === undefined) for (const [name, bytes] of parts) this.parts.set(name, bytes);
+      if (error === undefined) for (const [name, bytes] of chunks) this.chunks.set(name, bytes);
       done(error ?? null);
     });
   }
@@ -57,7 +57,7 @@ export class FakeSnapshots implements SnapshotStore {
     done(null);
   }
 
-  lease(root: PartName | null, untilMs: number): SnapshotLease {
+  lease(root: ChunkName | null, untilMs: number): SnapshotLease {
     const lease = { root, until: untilMs, released: false };
     this.leases.push(lease);
     return {

@@ -26,7 +26,7 @@ import { type SimNode, Simulation } from '@smalti/simulator';
 import { MemorySnapshotStore } from '@smalti/storage-memory';
 import type { GroupMessage } from '@smalti/wire';
 import { type CheckpointOptions, checkpointsOf } from '../../../src/api/checkpoint-options.ts';
-import type { CheckpointNews } from '../../../src/api/checkpoints.ts';
+import type { CheckpointEvent } from '../../../src/api/checkpoints.ts';
 import type { Captured } from '../../../src/checkpoints/capture.ts';
 import { Checkpointer } from '../../../src/checkpoints/checkpointer.ts';
 import type { CheckpointStart } from '../../../src/checkpoints/checkpoints-in-log.ts';
@@ -52,7 +52,7 @@ export class CheckpointerNode {
   readonly key: MemberKey;
   readonly node: SimNode;
   readonly store: MemorySnapshotStore;
-  readonly news: CheckpointNews[] = [];
+  readonly news: CheckpointEvent[] = [];
   readonly notes: string[] = [];
   readonly announced: Anchor[] = [];
   readonly prunedTo: Index[] = [];

@@ -10,10 +10,10 @@ export interface Loading {
 }
 
 /** Reads a checkpoint as restarts and installs do. */
-export function loadCheckpoint(parts: LoadDeps, anchor: Anchor, done: StoreCallback<Loaded | null>): Loading {
+export function loadCheckpoint(deps: LoadDeps, anchor: Anchor, done: StoreCallback<Loaded | null>): Loading {
   let over = false;
-  const reader = new CheckpointReader(parts, anchor, () => over);
-  run(loadSteps(reader, anchor, parts.machine), (error, loaded) => {
+  const reader = new CheckpointReader(deps, anchor, () => over);
+  run(loadSteps(reader, anchor, deps.machine), (error, loaded) => {
     if (over) {
       loaded?.machine.release();
       return;

@@ -11,10 +11,10 @@ import {
   type MemberKey,
   memberKey,
   type Term,
+  toChunkName,
   toClusterId,
   toGroupId,
   toIncarnation,
-  toPartName,
   toPeerId,
 } from '@smalti/core';
 import { simHasher } from '@smalti/simulator';
@@ -122,7 +122,7 @@ export function optionsOf(
 
 /** Returns the anchor (checkpoint metadata) that every node computes for a checkpoint marker entry at that position. */
 export function anchorAt(index: number, term: number): Anchor {
-  const root = toPartName(`${index}`.padStart(32, '0') + `${term}`.padStart(32, '0'));
+  const root = toChunkName(`${index}`.padStart(32, '0') + `${term}`.padStart(32, '0'));
   return { at: { index: index as Index, term: term as Term }, root };
 }
 

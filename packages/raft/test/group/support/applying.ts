@@ -196,8 +196,8 @@ export class Applying {
     const { machine, script, applier } = this;
     const log = { configurations: [script.born.entry] };
     const { version, sessions } = applier;
-    const parts = { machine, version: version.now, sessions, genesisEntry: script.born, log, hasher };
-    return captureState(parts, decodeMarker(payloadOf(entry)), entry);
+    const deps = { machine, version: version.now, sessions, genesisEntry: script.born, log, hasher };
+    return captureState(deps, decodeMarker(payloadOf(entry)), entry);
   }
 
   /** Applies the script up to `through`, by default all of it. */

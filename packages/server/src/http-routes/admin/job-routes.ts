@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { type KvCommand, type KvResult, latin1Of, needsVersion } from '@smalti/keyspace';
-import { RANDOM_ID_BYTES, SCHEDULE_QUEUE_PREFIX, shownId } from '@smalti/keyspace/wire';
+import { formatJobId, RANDOM_ID_BYTES, SCHEDULE_QUEUE_PREFIX } from '@smalti/keyspace/wire';
 import {
   gatewayOf,
   guardedHandle,
@@ -175,7 +175,7 @@ function changeJobs(context: Context<HttpEnv>, service: KvService, action: JobAc
   if ((ids === null) === (state === null))
     throw badRequest('select the jobs with either id=ID,ID or state=STATE');
   const [changes, shouldStop] = [changesOf(context, service, name, action), stopCondition(context)];
-  const selection = state ?? ids?.map(shownId).join(', ');
+  const selection = state ?? ids?.map(formatJobId).join(', ');
   return {
     detail: () => `${action} ${jobCount(changes.changed)} of queue ${percentEncoded(name)} (${selection})`,
     run() {
@@ -207,7 +207,7 @@ function runSchedule(context: Context<HttpEnv>, service: KvService, schedule: Na
       );
       const result = await execute(context, service, { op: 'runschedule', name, id, random });
       if (result.kind !== 'value' || result.value === null) throw absence();
-      return { changed: 1, done: true, id: shownId(result.value) };
+      return { changed: 1, done: true, id: formatJobId(result.value) };
     },
   };
 }

@@ -1,4 +1,4 @@
-import { entryIn, type KvPage, type KvScored, Tag } from '@smalti/keyspace';
+import { decodeStreamEntry, type KvPage, type KvScored, Tag } from '@smalti/keyspace';
 import { bulk, double, failure, integer, nil, nullArray, type Protocol, sharingArray } from './reply.ts';
 
 /** An item of a result that is a list. */
@@ -123,7 +123,7 @@ function encodeToken(token: Item, protocol: Protocol): string {
     case Tag.integer:
       return `:${rest}\r\n`;
     case Tag.entry: {
-      const { id, fields } = entryIn(token);
+      const { id, fields } = decodeStreamEntry(token);
       return `*2\r\n${bulk(id)}${fields.length === 0 ? nullArray(protocol) : sharingArray(fields.map(bulk))}`;
     }
     case Tag.noArray:

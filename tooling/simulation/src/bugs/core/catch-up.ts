@@ -76,9 +76,9 @@ export const CATCH_UP: readonly Bug[] = [
     'packages/snapshot-sync/test/hazards.test.ts',
     /that answer an older session late are not blamed by a session that asked another peer/,
     {
-      'parts-of-an-older-session': {
-        what: 'H17: Parts that an older session requested are accepted by the current one',
-        file: 'packages/snapshot-sync/src/part-fetcher.ts',
+      'chunks-of-an-older-session': {
+        what: 'H17: Chunks that an older session requested are accepted by the current one',
+        file: 'packages/snapshot-sync/src/chunk-fetcher.ts',
         find: 'message.nonce === this.#nonce ? this.#requests.find(message.id) : undefined;',
         replace: 'this.#requests.find(message.id);',
       },

@@ -27,8 +27,8 @@ export const CHECKPOINTS: readonly Bug[] = [
       what: 'H7: A checkpoint has no client sessions',
       seed: 4,
       file: 'packages/raft/src/checkpoints/capture.ts',
-      find: '  const sessions = parts.sessions.capture();',
-      replace: '  const sessions = new (parts.sessions.constructor as new () => SessionTable)().capture();',
+      find: '  const sessions = deps.sessions.capture();',
+      replace: '  const sessions = new (deps.sessions.constructor as new () => SessionTable)().capture();',
     },
     'state-stays': {
       what: 'H39: An install replaces everything but the state of the machine',
@@ -77,7 +77,7 @@ export const CHECKPOINTS: readonly Bug[] = [
   }),
   ...foundBy('packages/storage-chunks/test/turns.test.ts', /while garbage is collected/, {
     'collects-what-one-needs': {
-      what: 'H19: The collector ignores the parts that the oldest checkpoint needs',
+      what: 'H19: The collector ignores the chunks that the oldest checkpoint needs',
       file: 'packages/storage-chunks/src/collector.ts',
       find: '    for (const root of kept) {',
       replace: '    for (const root of kept.slice(1)) {',
@@ -88,7 +88,7 @@ export const CHECKPOINTS: readonly Bug[] = [
     /that makes a manifest unreadable stops blocking collection once a newer checkpoint is dropped/,
     {
       'only-the-newest-is-needed': {
-        what: 'H41: Parts outside the newest checkpoint are collected, even if other kept checkpoints need them',
+        what: 'H41: Chunks outside the newest checkpoint are collected, even if other kept checkpoints need them',
         file: 'packages/storage-chunks/src/chunk-store.ts',
         find: '        : this.#manifests.map(({ root }) => root);',
         replace: '        : this.#manifests.slice(-1).map(({ root }) => root);',
@@ -97,7 +97,7 @@ export const CHECKPOINTS: readonly Bug[] = [
   ),
   ...foundBy(
     'packages/core/test/checkpoint/incremental.test.ts',
-    /equals a full one after any chain of changes, and returns every part that is new/,
+    /equals a full one after any chain of changes, and returns every chunk that is new/,
     {
       'grafted-without-lookahead': {
         what: 'A subtree is reused although the item that ended it has changed',
@@ -132,8 +132,8 @@ export const CHECKPOINTS: readonly Bug[] = [
     /waits for space on a full disk, without harm/,
     {
       'batch-reused-in-flight': {
-        what: 'New parts overwrite a batch that is being written',
-        file: 'packages/raft/src/checkpoints/part-batches.ts',
+        what: 'New chunks overwrite a batch that is being written',
+        file: 'packages/raft/src/checkpoints/chunk-batches.ts',
         find: '    [this.#filling, this.#spare] = [this.#spare, this.#filling];\n',
         replace: '',
       },
@@ -206,9 +206,9 @@ export const CHECKPOINTS: readonly Bug[] = [
     'packages/snapshot-sync/test/hazards.test.ts',
     /that all pause at once are asked again with backoff, until the session continues/,
     {
-      'asks-once-for-parts': {
+      'asks-once-for-chunks': {
         what: 'H15: A node that fetches a checkpoint asks for offers only once',
-        file: 'packages/snapshot-sync/src/part-fetcher.ts',
+        file: 'packages/snapshot-sync/src/chunk-fetcher.ts',
         find: '    const urgent = this.#peers.servers(0, now).length === 0;\n    if (!urgent) this.#rounds = 0;',
         replace:
           '    const urgent = this.#peers.servers(0, now).length === 0;\n    if (this.#rounds > 0) return;',

@@ -80,12 +80,12 @@ export const COLLECTIONS: readonly Bug[] = [
       file: 'packages/keyspace/src/storage/data-types.ts',
       find: '    return text;\n',
       replace:
-        "    return /score/.test(problem) && scoreOf(text) === 0 ? '\\0'.repeat(8) + text.slice(8) : text;\n",
+        "    return /score/.test(problem) && decodeScore(text) === 0 ? '\\0'.repeat(8) + text.slice(8) : text;\n",
     },
     'chance-of-their-own': {
       what: 'Each replica picks random members with its own randomness',
       seed: 3,
-      file: 'packages/keyspace/src/operation/reads/draw.ts',
+      file: 'packages/keyspace/src/operation/reads/command-random.ts',
       find: '    let bits = (this.#seed + ',
       replace: '    let bits = ((globalThis.draws = (globalThis.draws ?? 0) + 1) * 7919 + ',
     },

@@ -38,9 +38,9 @@ export const ELECTIONS: readonly Bug[] = [
       what: 'H2: A candidate wins with a majority of the nodes that it reaches',
       seed: 4,
       file: 'packages/raft/src/engine/elections/election.ts',
-      find: '  if (hasQuorum(configuration, sure) || neededBy(core).every(any)) {',
+      find: '  if (hasQuorum(configuration, sure) || nodesAskedForVotes(core).every(any)) {',
       replace:
-        "  const granted = [...core.votes.values()].filter((vote) => vote === 'granted').length;\n  if (2 * granted > core.bonded.size + 1 || neededBy(core).every(any)) {",
+        "  const granted = [...core.votes.values()].filter((vote) => vote === 'granted').length;\n  if (2 * granted > core.bonded.size + 1 || nodesAskedForVotes(core).every(any)) {",
     },
     'half-is-enough': {
       what: 'H3: A quorum is half of the voters, rounded down',

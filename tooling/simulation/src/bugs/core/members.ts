@@ -34,7 +34,7 @@ export const MEMBERS: readonly Bug[] = [
       what: 'Raft §6: A joint configuration is never left',
       seed: 4,
       file: 'packages/raft/src/engine/membership/reconfiguration.ts',
-      find: '    appendConfiguration(core, leaving(configuration));\n    return;',
+      find: '    appendConfiguration(core, leaveJoint(configuration));\n    return;',
       replace: '    return;',
     },
   }),
@@ -91,8 +91,9 @@ export const MEMBERS: readonly Bug[] = [
       'elected-by-the-new-voters': {
         what: 'H4: During a change of voters, the new voters alone elect',
         file: 'packages/raft/src/engine/elections/election.ts',
-        find: '  if (hasQuorum(configuration, sure) || neededBy(core).every(any)) {',
-        replace: '  if (hasQuorum({ ...configuration, outgoing: [] }, sure) || neededBy(core).every(any)) {',
+        find: '  if (hasQuorum(configuration, sure) || nodesAskedForVotes(core).every(any)) {',
+        replace:
+          '  if (hasQuorum({ ...configuration, outgoing: [] }, sure) || nodesAskedForVotes(core).every(any)) {',
       },
     },
   ),
@@ -100,9 +101,9 @@ export const MEMBERS: readonly Bug[] = [
     'elected-by-the-old-voters': {
       what: 'H4: During a change of voters, the old voters alone elect',
       file: 'packages/raft/src/engine/elections/election.ts',
-      find: '  if (hasQuorum(configuration, sure) || neededBy(core).every(any)) {',
+      find: '  if (hasQuorum(configuration, sure) || nodesAskedForVotes(core).every(any)) {',
       replace:
-        '  const old = { ...configuration, voters: configuration.outgoing, outgoing: [] };\n  if (hasQuorum(old.voters.length > 0 ? old : configuration, sure) || neededBy(core).every(any)) {',
+        '  const old = { ...configuration, voters: configuration.outgoing, outgoing: [] };\n  if (hasQuorum(old.voters.length > 0 ? old : configuration, sure) || nodesAskedForVotes(core).every(any)) {',
     },
   }),
   ...foundBy(

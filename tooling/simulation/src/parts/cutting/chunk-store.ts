@@ -2,13 +2,13 @@ import {
   CheckpointCutter,
   type CheckpointHeader,
   type CheckpointRoot,
+  type ChunkName,
+  ChunkPlan,
   type CutCheckpoint,
-  DamagedPart,
+  DamagedChunk,
   type Hasher,
   type ItemSource,
-  nameOfPart,
-  type PartName,
-  PartPlan,
+  nameOfChunk,
   type SnapshotItem,
   verifyCheckpoint,
 } from '@smalti/core';
@@ -26,19 +26,19 @@ export interface ReadCheckpoint {
 /** Stores chunks by name, for a program that uses checkpoints without a group. */
 export class ChunkStore {
   readonly #hasher: Hasher;
-  readonly #parts = new Map<PartName, Uint8Array>();
+  readonly #chunks = new Map<ChunkName, Uint8Array>();
 
   constructor(hasher: Hasher) {
     this.#hasher = hasher;
   }
 
-  get names(): Iterable<PartName> {
-    return this.#parts.keys();
+  get names(): Iterable<ChunkName> {
+    return this.#chunks.keys();
   }
 
-  put(bytes: Uint8Array): PartName {
-    const name = nameOfPart(bytes, this.#hasher);
-    this.#parts.set(name, bytes);
+  put(bytes: Uint8Array): ChunkName {
+    const name = nameOfChunk(bytes, this.#hasher);
+    this.#chunks.set(name, bytes);
     return name;
   }
 
@@ -50,20 +50,20 @@ export class ChunkStore {
   ): CutCheckpoint {
     const cutter = new CheckpointCutter({ header, sections, hasher: this.#hasher });
     while (cutter.result === null)
-      for (const part of cutter.step(bytes)) this.#parts.set(part.name, part.bytes);
-    if (cutter.step(bytes).length > 0) throw new Error('a complete checkpoint has more parts to fetch');
+      for (const chunk of cutter.step(bytes)) this.#chunks.set(chunk.name, chunk.bytes);
+    if (cutter.step(bytes).length > 0) throw new Error('a complete checkpoint has more chunks to fetch');
     return cutter.result;
   }
 
-  /** @throws DamagedPart if the checkpoint is incomplete or incorrectly chunked. */
-  read(name: PartName): ReadCheckpoint {
+  /** @throws DamagedChunk if the checkpoint is incomplete or incorrectly chunked. */
+  read(name: ChunkName): ReadCheckpoint {
     const items: SnapshotItem[] = [];
     const walk = verifyCheckpoint(name, this.#hasher);
     let step = walk.next();
     while (step.done !== true) {
       if ('items' in step.value) items.push(...step.value.items);
       const answer =
-        'get' in step.value ? step.value.get.map((part) => this.#parts.get(part) ?? null) : undefined;
+        'get' in step.value ? step.value.get.map((chunk) => this.#chunks.get(chunk) ?? null) : undefined;
       step = walk.next(answer);
     }
     return { root: step.value, items };
@@ -73,27 +73,27 @@ export class ChunkStore {
    * Fetches a checkpoint's missing chunks from another chunk store, over a link that loses, corrupts and duplicates chunks.
    *
    * @param whole returns whether a chunk is present together with its whole subtree.
-   * @throws DamagedPart if the checkpoint is invalid.
+   * @throws DamagedChunk if the checkpoint is invalid.
    */
-  fetch(root: PartName, from: ChunkStore, random: SimRandom, whole: (name: PartName) => boolean): void {
-    const plan = new PartPlan({ root, hasher: this.#hasher, whole });
-    const asked = new Set<PartName>();
-    const bytesOf = (name: PartName): Uint8Array => from.#parts.get(name) ?? new Uint8Array(0);
-    if (plan.add(root, bytesOf(root))) throw new Error('an unrequested part was accepted');
+  fetch(root: ChunkName, from: ChunkStore, random: SimRandom, whole: (name: ChunkName) => boolean): void {
+    const plan = new ChunkPlan({ root, hasher: this.#hasher, whole });
+    const asked = new Set<ChunkName>();
+    const bytesOf = (name: ChunkName): Uint8Array => from.#chunks.get(name) ?? new Uint8Array(0);
+    if (plan.add(root, bytesOf(root))) throw new Error('an unrequested chunk was accepted');
     while (!plan.done) {
       for (const name of plan.take(1 + random.below(8))) asked.add(name);
       if (plan.underWay !== asked.size)
-        throw new Error(`${plan.underWay} parts are in flight, of ${asked.size}`);
+        throw new Error(`${plan.underWay} chunks are in flight, of ${asked.size}`);
       if (asked.size === 0) continue;
       const name = random.pick([...asked]);
       const bytes = bytesOf(name);
       if (random.chance(FAULT_PROBABILITY)) refuseChanged(plan, name, bytes);
       if (random.chance(FAULT_PROBABILITY)) plan.giveBack(name);
       else {
-        if (!plan.add(name, bytes)) throw new Error(`part ${name} was requested, but is not accepted`);
-        this.#parts.set(name, bytes);
+        if (!plan.add(name, bytes)) throw new Error(`chunk ${name} was requested, but is not accepted`);
+        this.#chunks.set(name, bytes);
         if (random.chance(FAULT_PROBABILITY) && plan.add(name, bytes))
-          throw new Error(`part ${name} is accepted twice`);
+          throw new Error(`chunk ${name} is accepted twice`);
       }
       asked.delete(name);
     }
@@ -102,14 +102,14 @@ export class ChunkStore {
   }
 }
 
-function refuseChanged(plan: PartPlan, name: PartName, bytes: Uint8Array): void {
+function refuseChanged(plan: ChunkPlan, name: ChunkName, bytes: Uint8Array): void {
   const changed = bytes.slice();
   changed[0] = (changed[0] ?? 0) ^ 1;
   try {
     plan.add(name, changed);
   } catch (error) {
-    if (error instanceof DamagedPart && error.part === name) return;
+    if (error instanceof DamagedChunk && error.part === name) return;
     throw error;
   }
-  throw new Error(`part ${name} was corrupted, but is accepted`);
+  throw new Error(`chunk ${name} was corrupted, but is accepted`);
 }

@@ -1,10 +1,10 @@
 import {
   ByteWriter,
   type CheckpointHeader,
+  type ChunkName,
   encodeRoot,
   fromHex,
   MAX_ITEM_BYTES,
-  type PartName,
   SEGMENT_BOUNDS,
   type Tree,
   textCodec,
@@ -15,14 +15,14 @@ import type { ChunkStore } from './chunk-store.ts';
 interface Counterfeit {
   readonly tree: Tree;
   /** The chunk that is invalid for its position. */
-  readonly wrong: PartName;
+  readonly wrong: ChunkName;
   /** True if each chunk is valid on its own, so that only a full read detects the error. Default false. */
   readonly looksRight?: boolean;
 }
 
 /** A chunk and the size of its subtree, including itself. */
 interface WrittenChunk {
-  readonly name: PartName;
+  readonly name: ChunkName;
   readonly items: number;
   readonly bytes: number;
 }
@@ -39,7 +39,7 @@ class ChunkWriter {
     this.maxBytes = maxBytes;
   }
 
-  part(kind: keyof typeof KINDS, ...pieces: readonly Uint8Array[]): WrittenChunk {
+  chunk(kind: keyof typeof KINDS, ...pieces: readonly Uint8Array[]): WrittenChunk {
     const writer = new ByteWriter().u8(KINDS[kind]);
     for (const piece of pieces) writer.raw(piece);
     const bytes = writer.finish().slice();
@@ -47,7 +47,7 @@ class ChunkWriter {
   }
 
   leaf(...entries: readonly Uint8Array[]): WrittenChunk {
-    return { ...this.part('leaf', ...entries), items: entries.length };
+    return { ...this.chunk('leaf', ...entries), items: entries.length };
   }
 
   /** Builds a Merkle tree leaf for one item that is split across several chunks. The leaf states the correct byte count for those chunks. */
@@ -62,7 +62,7 @@ class ChunkWriter {
     const pieces = children.map(({ name, items, bytes }) =>
       new ByteWriter().raw(fromHex(name)).varint(items).varint(bytes).finish(),
     );
-    const node = this.part('inner', Uint8Array.of(level), ...pieces);
+    const node = this.chunk('inner', Uint8Array.of(level), ...pieces);
     const sum = (of: (child: WrittenChunk) => number): number =>
       children.reduce((all, each) => all + of(each), 0);
     return { ...node, items: sum(({ items }) => items), bytes: node.bytes + sum(({ bytes }) => bytes) };
@@ -78,7 +78,7 @@ function item(key: string, value = 'value'): Uint8Array {
     .finish();
 }
 
-function split(length: number, top: PartName): Uint8Array {
+function split(length: number, top: ChunkName): Uint8Array {
   return new ByteWriter().u8(1).varint(length).raw(fromHex(top)).finish();
 }
 
@@ -105,13 +105,13 @@ function below(top: WrittenChunk, { name }: WrittenChunk): Counterfeit {
 
 /** Every way in which a tree with correct hashes can be invalid. */
 export const COUNTERFEITS: Readonly<Record<string, (press: ChunkWriter) => Counterfeit>> = {
-  'a part of no kind': (press) => alone(press.part('none', item('a'))),
-  'a root within a tree': (press) => alone(press.part('root', item('a'))),
-  'a segment that is the top': (press) => alone(press.part('segment', item('a'))),
+  'a chunk of no kind': (press) => alone(press.chunk('none', item('a'))),
+  'a root within a tree': (press) => alone(press.chunk('root', item('a'))),
+  'a segment that is the top': (press) => alone(press.chunk('segment', item('a'))),
   'items in another order': (press) => alone(press.leaf(item('b'), item('a'))),
   'an entry of no kind': (press) => alone(press.leaf(Uint8Array.of(3))),
   'an item beyond all bounds': (press) =>
-    alone(press.leaf(split(MAX_ITEM_BYTES + 1, press.part('segment').name))),
+    alone(press.leaf(split(MAX_ITEM_BYTES + 1, press.chunk('segment').name))),
   'an inner node as low as leaves': (press) => alone(press.inner(0, press.leaf(item('a')))),
   'a child with nothing below it': (press) =>
     alone(press.inner(1, { ...press.leaf(item('a')), items: 0 }, press.leaf(item('b')))),
@@ -136,13 +136,13 @@ export const COUNTERFEITS: Readonly<Record<string, (press: ChunkWriter) => Count
     const top = press.inner(1, press.leaf(item('a')), press.leaf(item('b')));
     return { ...alone(top), looksRight: true };
   },
-  'a short item that is split': (press) => alone(press.leafOver(9, press.part('segment', encoded(1, 9)))),
+  'a short item that is split': (press) => alone(press.leafOver(9, press.chunk('segment', encoded(1, 9)))),
   'a segment without bytes': (press) => {
-    const segment = press.part('segment');
+    const segment = press.chunk('segment');
     return below(press.leafOver(press.maxBytes, segment), segment);
   },
   'a segment that is too short': (press) => {
-    const segment = press.part('segment', encoded(1, press.maxBytes));
+    const segment = press.chunk('segment', encoded(1, press.maxBytes));
     return below(press.leafOver(press.maxBytes + 1, segment), segment);
   },
   'a leaf in the place of a segment': (press) => {
@@ -150,25 +150,25 @@ export const COUNTERFEITS: Readonly<Record<string, (press: ChunkWriter) => Count
     return below(press.leafOver(press.maxBytes, leaf), leaf);
   },
   'a segment in the place of a list': (press) => {
-    const segment = press.part('segment', encoded(1, 9));
+    const segment = press.chunk('segment', encoded(1, 9));
     return below(press.leafOver(SEGMENT_BOUNDS * press.maxBytes, segment), segment);
   },
   'a list of one segment': (press) => {
-    const list = press.part('segments', fromHex(press.part('segment').name));
+    const list = press.chunk('segments', fromHex(press.chunk('segment').name));
     return below(press.leafOver(SEGMENT_BOUNDS * press.maxBytes, list), list);
   },
   'a list that lacks a segment': (press) => {
-    const name = fromHex(press.part('segment').name);
-    const list = press.part('segments', name, name);
+    const name = fromHex(press.chunk('segment').name);
+    const list = press.chunk('segments', name, name);
     return below(press.leafOver(2 * SEGMENT_BOUNDS * press.maxBytes, list), list);
   },
   'a split item whose key goes beyond it': (press) => {
-    const segment = press.part('segment', encoded(press.maxBytes, press.maxBytes));
+    const segment = press.chunk('segment', encoded(press.maxBytes, press.maxBytes));
     return { ...below(press.leafOver(press.maxBytes, segment), segment), looksRight: true };
   },
   'an item that is split though a leaf has room': (press) => {
     const length = press.maxBytes / 2;
-    const segment = press.part('segment', encoded(1, length));
+    const segment = press.chunk('segment', encoded(1, length));
     return { ...below(press.leafOver(length, segment), segment), looksRight: true };
   },
 };
@@ -178,7 +178,7 @@ export function counterfeit(
   make: (press: ChunkWriter) => Counterfeit,
   header: CheckpointHeader,
   store: ChunkStore,
-): Omit<Counterfeit, 'tree'> & { readonly root: PartName } {
+): Omit<Counterfeit, 'tree'> & { readonly root: ChunkName } {
   const { tree, wrong, looksRight = false } = make(new ChunkWriter(store, header.format.maxBytes));
   const root = store.put(encodeRoot({ ...header, sections: [{ name: 'machine', ...tree }] }));
   return { root, wrong, looksRight };

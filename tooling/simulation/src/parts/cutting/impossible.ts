@@ -8,17 +8,17 @@ import {
   itemSource,
   MAX_ROOT_BYTES,
   MAX_SECTIONS,
-  nameOfPart,
+  nameOfChunk,
   type SnapshotItem,
-  toPartName,
+  toChunkName,
 } from '@smalti/core';
 import { nodeHasher } from '@smalti/platform-node';
 
 /** Returns requests for checkpoints that cannot exist. */
 export function impossible(header: CheckpointHeader): Readonly<Record<string, () => unknown>> {
   const { format } = header;
-  const part = new Uint8Array(1);
-  const top = nameOfPart(part, nodeHasher);
+  const chunk = new Uint8Array(1);
+  const top = nameOfChunk(chunk, nodeHasher);
   const section = { name: 'machine', top, items: 1, bytes: 1 };
   const cut = (...items: readonly SnapshotItem[]): unknown =>
     new CheckpointCutter({
@@ -27,7 +27,7 @@ export function impossible(header: CheckpointHeader): Readonly<Record<string, ()
       hasher: nodeHasher,
     }).step(Number.POSITIVE_INFINITY);
   return {
-    'a name in capitals': () => toPartName(top.toUpperCase()),
+    'a name in capitals': () => toChunkName(top.toUpperCase()),
     'a format of a later release': () =>
       encodeMarker({ format: { ...format, version: CHECKPOINT_VERSION + 1 } }),
     'a format without room': () => encodeMarker({ format: { ...format, maxBytes: format.minBytes } }),
@@ -38,6 +38,6 @@ export function impossible(header: CheckpointHeader): Readonly<Record<string, ()
     'a root that is too long': () =>
       encodeRoot({ ...header, configuration: new Uint8Array(MAX_ROOT_BYTES), sections: [] }),
     'bytes that are too many for a root': () => decodeRoot(new Uint8Array(MAX_ROOT_BYTES + 1)),
-    'an item twice': () => cut({ key: part, value: part }, { key: part, value: part }),
+    'an item twice': () => cut({ key: chunk, value: chunk }, { key: chunk, value: chunk }),
   };
 }

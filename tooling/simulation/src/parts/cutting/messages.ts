@@ -1,4 +1,4 @@
-import { cursor, type PartName, toIndex, toTerm } from '@smalti/core';
+import { type ChunkName, cursor, toIndex, toTerm } from '@smalti/core';
 import type { SimRandom } from '@smalti/simulator';
 import { type SnapshotSyncMessage, snapshotSync } from '@smalti/snapshot-sync';
 import { changed, decodedOrNull } from '../changed-bytes.ts';
@@ -10,7 +10,7 @@ const TIMES = 16;
 /** More checkpoints than a node may offer in one message, whatever limits a run uses. */
 const TOO_MANY = 17;
 
-function messagesAbout(root: PartName, random: SimRandom): readonly SnapshotSyncMessage[] {
+function messagesAbout(root: ChunkName, random: SimRandom): readonly SnapshotSyncMessage[] {
   const [nonce, id] = [1 + random.below(1_000), 1 + random.below(300)];
   const at = { index: toIndex(1 + random.below(500)), term: toTerm(2) };
   return [
@@ -24,9 +24,9 @@ function messagesAbout(root: PartName, random: SimRandom): readonly SnapshotSync
 }
 
 /** Returns well-encoded messages whose contents are invalid. */
-function invalidMessagesAbout(root: PartName): readonly SnapshotSyncMessage[] {
+function invalidMessagesAbout(root: ChunkName): readonly SnapshotSyncMessage[] {
   const offered = { at: cursor(1, 1), root, bytes: 1 };
-  const half = root.slice(0, 32) as PartName;
+  const half = root.slice(0, 32) as ChunkName;
   return [
     { type: 'ask', nonce: 0 },
     { type: 'offer', nonce: 1, checkpoints: new Array(TOO_MANY).fill(offered) },
@@ -38,7 +38,7 @@ function invalidMessagesAbout(root: PartName): readonly SnapshotSyncMessage[] {
 }
 
 /** Checks that snapshot sync messages round-trip over a custom transport, and that invalid ones are rejected. */
-export function exchangeMessages(root: PartName, random: SimRandom): void {
+export function exchangeMessages(root: ChunkName, random: SimRandom): void {
   const message = random.pick(messagesAbout(root, random));
   const bytes = codec.encode(message);
   const output = shown(message);

@@ -1,6 +1,6 @@
 import { type Job, type KvResult, type KvStep, UnrecoverableError } from '@smalti/collections';
 import { SmaltiError } from '@smalti/core';
-import { shownId, takenIn } from '@smalti/keyspace';
+import { decodeTakenJobs, formatJobId } from '@smalti/keyspace';
 import type { App } from '../app.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Entry } from '../observed-machine.ts';
@@ -166,9 +166,10 @@ class JobFeatures implements RunningWorkload {
   #observe(step: KvStep, result: KvResult): void {
     if (step.op === 'configure' && step.events === true) this.#endings ??= [];
     if ('dedupKeys' in step && result.kind === 'scored') this.#added(step, result.members[0]);
-    if (step.op === 'takejobs') for (const { id } of takenIn(result).jobs) this.#started(shownId(id));
+    if (step.op === 'takejobs')
+      for (const { id } of decodeTakenJobs(result).jobs) this.#started(formatJobId(id));
     if (!('id' in step) || result.kind !== 'integer' || result.value !== 1) return;
-    const id = shownId(String(step.id));
+    const id = formatJobId(String(step.id));
     if (step.op === 'finish') this.#ended(id, 'completed');
     if (step.op === 'bury') this.#ended(id, 'dead');
     if (step.op === 'changejob') this.#ended(id, 'cancelled');
@@ -180,7 +181,11 @@ class JobFeatures implements RunningWorkload {
     step: Extract<KvStep, { dedupKeys: unknown }>,
     added?: { member: string; score: number } | null,
   ): void {
-    const [id, dedupKey, key] = [shownId(added?.member ?? ''), step.dedupKeys[0] ?? '', step.keys[0] ?? ''];
+    const [id, dedupKey, key] = [
+      formatJobId(added?.member ?? ''),
+      step.dedupKeys[0] ?? '',
+      step.keys[0] ?? '',
+    ];
     const holder = this.#live.find((job) => dedupKey !== '' && job.dedupKey === dedupKey);
     if (holder !== this.#jobs.get(id)) this.#fail(`the deduplication of job ${id} is wrong`);
     const fresh = {

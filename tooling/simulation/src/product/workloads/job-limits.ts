@@ -1,5 +1,5 @@
 import type { Job, KvResult, KvStep } from '@smalti/collections';
-import { shownId, takenIn } from '@smalti/keyspace';
+import { decodeTakenJobs, formatJobId } from '@smalti/keyspace';
 import type { App } from '../app.ts';
 import { canBeCalm } from '../calm.ts';
 import type { Cluster } from '../cluster.ts';
@@ -113,14 +113,15 @@ class JobLimits implements RunningWorkload {
     if (step.op === 'configure') this.#isPaused = step.paused ?? this.#isPaused;
     if ('dedupKeys' in step && result.kind === 'scored')
       this.#lines.get(step.keys[0] ?? '')?.push(result.members[0]?.member ?? '');
-    if (step.op === 'takejobs') for (const { id, key } of takenIn(result).jobs) this.#started(id, key, time);
+    if (step.op === 'takejobs')
+      for (const { id, key } of decodeTakenJobs(result).jobs) this.#started(id, key, time);
     if (step.op === 'finish' && result.kind === 'integer' && result.value === 1)
       for (const line of this.#lines.values()) if (line[0] === step.id) line.shift();
   }
 
   #started(id: string, key: string, time: number): void {
     const line = this.#lines.get(key) ?? [];
-    if (line[0] !== id) this.#fail(`job ${shownId(id)} overtook an unfinished job of its key`);
+    if (line[0] !== id) this.#fail(`job ${formatJobId(id)} overtook an unfinished job of its key`);
     if (line.length > 1) this.#cluster.world.count('job behind its key');
     if (!this.#startedIds.has(id)) this.#tookTurn(id, key);
     if (this.#isPaused) this.#fail('a job started while its queue was paused');

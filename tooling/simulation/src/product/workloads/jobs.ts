@@ -1,5 +1,5 @@
 import type { KvResult, KvStep } from '@smalti/collections';
-import { takenIn } from '@smalti/keyspace';
+import { decodeTakenJobs } from '@smalti/keyspace';
 import type { DeadJob, Job } from 'smalti';
 import { type App, allOf, isNotApplied } from '../app.ts';
 import { canBeCalm } from '../calm.ts';
@@ -246,7 +246,7 @@ class Jobs implements RunningWorkload {
 
   #observeStep(step: KvStep, result: KvResult | undefined): void {
     if (result?.kind === 'jobs') {
-      const { jobs } = takenIn(step.op === 'take' ? result : { kind: 'results', results: [result] });
+      const { jobs } = decodeTakenJobs(step.op === 'take' ? result : { kind: 'results', results: [result] });
       for (const { id, value } of jobs) this.#leased(id, Number(value));
     } else if (result?.kind === 'integer' && result.value === 1) {
       if (step.op === 'settle') this.#settled(step.id, step.how);

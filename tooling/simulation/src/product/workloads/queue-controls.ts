@@ -1,4 +1,4 @@
-import { type KvResult, type KvStep, shownId } from '@smalti/keyspace';
+import { formatJobId, type KvResult, type KvStep } from '@smalti/keyspace';
 import { type Job, type PutOptions, UnrecoverableError, type WorkQueue } from 'smalti';
 import { type App, allOf } from '../app.ts';
 import { statusOf } from '../cluster.ts';
@@ -207,10 +207,13 @@ export const workload: Workload = {
     };
     const observeStep = (step: KvStep, result: KvResult | undefined, time: number): void => {
       if (step.op === 'enqueue' && step.name === `${prefix}debounced` && result?.kind === 'scored')
-        lastValues.set(shownId(result.members[0]?.member ?? ''), JSON.parse(step.payloads[0] ?? '').value);
+        lastValues.set(
+          formatJobId(result.members[0]?.member ?? ''),
+          JSON.parse(step.payloads[0] ?? '').value,
+        );
       const dies = step.op === 'bury' || (step.op === 'settle' && step.how === 'dead');
       if (dies && step.name === `${prefix}limited` && result?.kind === 'integer' && result.value === 1)
-        deaths.set(shownId(step.id), time);
+        deaths.set(formatJobId(step.id), time);
     };
     /** Nothing is written while this check waits, unless another workload writes. */
     const checkIdle = async (queue: WorkQueue<number>): Promise<void> => {

@@ -1,12 +1,12 @@
 import {
   type AnyStateMachine,
+  type ChunkName,
   type Cursor,
   type Entry,
   EntryKind,
   type Framer,
   type Index,
   joinFrames,
-  type PartName,
   type PeerId,
   SmaltiError,
   type SyncContext,
@@ -41,7 +41,7 @@ const nobody = (): void => {};
 const keepsCheckpoints = ({ snapshots }: Any): boolean => snapshots !== null;
 const hasLog = ({ log }: Any): boolean => log.available !== null;
 const REFUSED = ['SYNC_REFUSED'] as const;
-const NO_PART = '0'.repeat(64) as PartName;
+const NO_CHUNK = '0'.repeat(64) as ChunkName;
 /** Repeats an action, to exceed any context's limit on concurrent requests. */
 const times = (count: number, act: () => unknown): void => {
   for (let i = 0; i < count; i++) act();
@@ -123,22 +123,22 @@ export const OF_ALL: readonly Attempt<Any>[] = [
     make: (cx) => void cx.broadcast({ type: 'endless', bytes: cx.maxMessageBytes + 1 } satisfies Endless),
   },
   {
-    what: 'a part for nobody',
+    what: 'a chunk for nobody',
     when: keepsCheckpoints,
     refused: ['TypeError'],
-    make: ({ snapshots }) => snapshots?.get(NO_PART, never(null)),
+    make: ({ snapshots }) => snapshots?.get(NO_CHUNK, never(null)),
   },
   {
-    what: 'a part without a name',
+    what: 'a chunk without a name',
     when: keepsCheckpoints,
     refused: ['RangeError'],
-    make: ({ snapshots }) => snapshots?.has(never('a part')),
+    make: ({ snapshots }) => snapshots?.has(never('a chunk')),
   },
   {
-    what: 'too many parts',
+    what: 'too many chunks',
     when: keepsCheckpoints,
     refused: REFUSED,
-    make: ({ snapshots }) => times(257, () => snapshots?.get(NO_PART, nobody)),
+    make: ({ snapshots }) => times(257, () => snapshots?.get(NO_CHUNK, nobody)),
   },
   {
     what: 'a lease without an end',
@@ -333,22 +333,22 @@ export const OF_SESSIONS: readonly Attempt<OfSession>[] = [
     what: 'to install what is no checkpoint',
     refused: REFUSED,
     later: true,
-    make: (cx, reported) => cx.install({ at: cx.position, root: 'a root' as PartName }, reported),
+    make: (cx, reported) => cx.install({ at: cx.position, root: 'a root' as ChunkName }, reported),
   },
   {
     what: 'to install from nowhere',
     refused: REFUSED,
     later: true,
-    make: (cx, reported) => cx.install({ at: never(null), root: NO_PART }, reported),
+    make: (cx, reported) => cx.install({ at: never(null), root: NO_CHUNK }, reported),
   },
   {
     what: 'to install what nobody has announced',
     refused: REFUSED,
     later: true,
-    make: (cx, reported) => cx.install({ at: cx.position, root: NO_PART }, reported),
+    make: (cx, reported) => cx.install({ at: cx.position, root: NO_CHUNK }, reported),
   },
   {
-    what: 'to install before the parts are there, and twice',
+    what: 'to install before the chunks are there, and twice',
     when: ({ anchor, snapshots }) => anchor !== null && snapshots?.has(anchor.root) === false,
     refused: [null, 'SYNC_REFUSED'],
     later: true,
@@ -367,7 +367,7 @@ export const OF_SESSIONS: readonly Attempt<OfSession>[] = [
     what: 'to put what are no bytes',
     when: keepsCheckpoints,
     refused: ['TypeError'],
-    make: ({ snapshots }) => snapshots?.put(new Map([[NO_PART, never('bytes')]]), nobody),
+    make: ({ snapshots }) => snapshots?.put(new Map([[NO_CHUNK, never('bytes')]]), nobody),
   },
   {
     what: 'to put too often',

@@ -1,4 +1,4 @@
-import { ByteReader, ByteWriter, type Codec, DecodeError, type PartName, toPartName } from '@smalti/core';
+import { ByteReader, ByteWriter, type ChunkName, type Codec, DecodeError, toChunkName } from '@smalti/core';
 
 /** A request for committed entries. */
 export interface EntriesRequest {
@@ -10,11 +10,11 @@ export interface EntriesRequest {
 }
 
 /** A request for checkpoint chunks. */
-export interface PartsRequest {
-  readonly kind: 'parts';
+export interface ChunksRequest {
+  readonly kind: 'chunks';
   readonly nonce: number;
-  readonly root: PartName;
-  readonly names: readonly PartName[];
+  readonly root: ChunkName;
+  readonly names: readonly ChunkName[];
 }
 
 /** The requested data, or as much as is available: entry frames as stored in the log, or chunks in request order. */
@@ -24,12 +24,12 @@ export interface Delivery {
   readonly pieces: readonly Uint8Array[];
 }
 
-export type CourierRequest = EntriesRequest | PartsRequest;
+export type CourierRequest = EntriesRequest | ChunksRequest;
 
 /** The messages between the sync sessions and sync providers of the `courier` strategy. */
 export type CourierMessage = CourierRequest | Delivery;
 
-const KINDS = ['entries', 'parts', 'delivery'] as const;
+const KINDS = ['entries', 'chunks', 'delivery'] as const;
 /** The maximum number of entries or chunks per request and per response. */
 export const MAX_PIECES = 64;
 const NAME_LENGTH = 64;
@@ -40,7 +40,7 @@ export const courierCodec: Codec<CourierMessage> = {
     const writer = new ByteWriter().u8(KINDS.indexOf(message.kind)).varint(message.nonce);
     if (message.kind === 'entries')
       writer.varint(message.first).varint(message.last).varint(message.maxBytes);
-    else if (message.kind === 'parts') {
+    else if (message.kind === 'chunks') {
       writer.text(message.root).varint(message.names.length);
       for (const name of message.names) writer.text(name);
     } else {
@@ -53,7 +53,7 @@ export const courierCodec: Codec<CourierMessage> = {
     const reader = new ByteReader(bytes);
     const kind = KINDS[reader.u8()];
     const nonce = reader.varint();
-    const name = (): PartName => toPartName(reader.text(NAME_LENGTH));
+    const name = (): ChunkName => toChunkName(reader.text(NAME_LENGTH));
     const several = <T>(read: () => T): T[] => {
       const length = reader.varint();
       if (length > MAX_PIECES) throw new DecodeError(`${length} pieces`, reader.offset);
@@ -62,7 +62,7 @@ export const courierCodec: Codec<CourierMessage> = {
     const message = ((): CourierMessage => {
       if (kind === 'entries')
         return { kind, nonce, first: reader.varint(), last: reader.varint(), maxBytes: reader.varint() };
-      if (kind === 'parts') return { kind, nonce, root: name(), names: several(name) };
+      if (kind === 'chunks') return { kind, nonce, root: name(), names: several(name) };
       if (kind === 'delivery') return { kind, nonce, pieces: several(() => reader.bytes()) };
       throw new DecodeError('no message of a courier', 0);
     })();

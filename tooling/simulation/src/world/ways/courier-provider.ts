@@ -1,16 +1,16 @@
 import {
   type AnyStateMachine,
+  type ChunkName,
   type Entry,
   type Index,
   joinFrames,
-  type PartName,
   type PeerId,
   type Settled,
   type SyncProvider,
   type SyncProviderContext,
 } from '@smalti/core';
 import { settled } from '../side-process.ts';
-import type { CourierMessage, Delivery, EntriesRequest, PartsRequest } from './courier-messages.ts';
+import type { ChunksRequest, CourierMessage, Delivery, EntriesRequest } from './courier-messages.ts';
 
 type Context = SyncProviderContext<AnyStateMachine, CourierMessage>;
 
@@ -21,7 +21,7 @@ const READ_MS = 5_000;
 export class CourierProvider implements SyncProvider<AnyStateMachine, CourierMessage> {
   receive(message: CourierMessage, sender: PeerId, cx: Context): boolean {
     if (message.kind === 'delivery') return false;
-    cx.start(() => (message.kind === 'entries' ? entriesFor(message, cx) : partsFor(message, cx)), sender);
+    cx.start(() => (message.kind === 'entries' ? entriesFor(message, cx) : chunksFor(message, cx)), sender);
     return true;
   }
 
@@ -43,15 +43,15 @@ async function entriesFor({ nonce, first, last, maxBytes }: EntriesRequest, cx: 
 }
 
 /** Returns all requested chunks, or none. */
-async function partsFor({ nonce, root, names }: PartsRequest, cx: Context): Promise<Delivery> {
+async function chunksFor({ nonce, root, names }: ChunksRequest, cx: Context): Promise<Delivery> {
   const { snapshots } = cx;
   const none: Delivery = { kind: 'delivery', nonce, pieces: [] };
   if (snapshots === null || !snapshots.manifests().some((each) => each.root === root)) return none;
   const lease = snapshots.lease(root, cx.clock.now() + READ_MS);
   try {
-    const get = (name: PartName) => settled<Uint8Array | null>((done) => snapshots.get(name, done));
-    const parts = await Promise.all(names.map(get));
-    const pieces = parts.filter((part) => part !== null);
+    const get = (name: ChunkName) => settled<Uint8Array | null>((done) => snapshots.get(name, done));
+    const chunks = await Promise.all(names.map(get));
+    const pieces = chunks.filter((chunk) => chunk !== null);
     return pieces.length < names.length ? none : { kind: 'delivery', nonce, pieces };
   } finally {
     lease.release();

@@ -1,9 +1,9 @@
 import {
   type Anchor,
   type AnyStateMachine,
+  type ChunkName,
   type Cursor,
   isNameOf,
-  type PartName,
   reach,
   SmaltiError,
   type SnapshotWriter,
@@ -20,9 +20,9 @@ type Question<Kind extends CourierRequest['kind']> = Omit<
   'nonce'
 >;
 
-/** How much one response carries: `RUN_BYTES` bytes of entries, or `PARTS` chunks. */
+/** How much one response carries: `RUN_BYTES` bytes of entries, or `CHUNKS` chunks. */
 const RUN_BYTES = 16 * 1024;
-const PARTS = 32;
+const CHUNKS = 32;
 /** After this many consecutive requests without a useful response, another strategy is tried. */
 const MAX_FAILED_REQUESTS = 6;
 const LEASE_MS = 30_000;
@@ -115,7 +115,7 @@ async function installNewest(cx: Context): Promise<number> {
   }
   const lease = snapshots.lease(anchor.root, cx.clock.now() + LEASE_MS);
   try {
-    const bytes = await fetchParts(anchor, snapshots, cx);
+    const bytes = await fetchChunks(anchor, snapshots, cx);
     if (bytes === null) return 0;
     await cx.install(anchor);
     return bytes + 1;
@@ -128,34 +128,34 @@ async function installNewest(cx: Context): Promise<number> {
 }
 
 /** Returns the bytes received, or null if some chunks did not arrive. */
-async function fetchParts({ root }: Anchor, snapshots: SnapshotWriter, cx: Context): Promise<number | null> {
-  const known = new Set<PartName>();
-  const here = new Map<PartName, Uint8Array>();
+async function fetchChunks({ root }: Anchor, snapshots: SnapshotWriter, cx: Context): Promise<number | null> {
+  const known = new Set<ChunkName>();
+  const here = new Map<ChunkName, Uint8Array>();
   let bytes = 0;
   const search = reach(root, cx.hasher, (name) => known.has(name));
   for (let step = search.next(); step.done !== true; ) {
     if ('get' in step.value) {
-      const parts = await Promise.all(
+      const chunks = await Promise.all(
         step.value.get.map(
           (name) => here.get(name) ?? settled<Uint8Array | null>((done) => snapshots.get(name, done)),
         ),
       );
-      step = search.next(parts);
+      step = search.next(chunks);
       continue;
     }
     const { names } = step.value;
     for (const name of names) known.add(name);
     const missing = names.filter((name) => !snapshots.has(name) && !here.has(name));
-    for (let at = 0; at < missing.length; at += PARTS) {
-      const some = missing.slice(at, at + PARTS);
-      const pieces = await partsFrom(cx, { kind: 'parts', root, names: some });
-      const parts = new Map(some.map((name, i) => [name, pieces[i] ?? new Uint8Array()]));
-      if (![...parts].every(([name, part]) => isNameOf(name, part, cx.hasher))) return null;
-      for (const [name, part] of parts) {
-        here.set(name, part);
-        bytes += part.length;
+    for (let at = 0; at < missing.length; at += CHUNKS) {
+      const some = missing.slice(at, at + CHUNKS);
+      const pieces = await chunksFrom(cx, { kind: 'chunks', root, names: some });
+      const chunks = new Map(some.map((name, i) => [name, pieces[i] ?? new Uint8Array()]));
+      if (![...chunks].every(([name, chunk]) => isNameOf(name, chunk, cx.hasher))) return null;
+      for (const [name, chunk] of chunks) {
+        here.set(name, chunk);
+        bytes += chunk.length;
       }
-      await settled((done) => snapshots.put(parts, done));
+      await settled((done) => snapshots.put(chunks, done));
     }
     step = search.next();
   }
@@ -163,7 +163,7 @@ async function fetchParts({ root }: Anchor, snapshots: SnapshotWriter, cx: Conte
 }
 
 /** Asks one peer. Returns no chunks on timeout. */
-async function partsFrom(cx: Context, question: Question<'parts'>): Promise<readonly Uint8Array[]> {
+async function chunksFrom(cx: Context, question: Question<'chunks'>): Promise<readonly Uint8Array[]> {
   const { bonds } = cx;
   const peer = bonds[Math.floor(cx.random.next() * bonds.length)];
   const nonce = nonceOf(cx);

@@ -1,5 +1,5 @@
 import { type AnyStateMachine, type Index, SmaltiError, type SyncSessionContext } from '@smalti/core';
-import { alteredContext } from '@smalti/sync-kit';
+import { overrideContext } from '@smalti/sync-kit';
 
 type Context = SyncSessionContext<AnyStateMachine, unknown>;
 
@@ -13,7 +13,7 @@ const GIVEN_UP = 0.1;
  */
 export function lossy(cx: Context): Context {
   const happens = (share: number): boolean => cx.random.next() < share;
-  return alteredContext<Context>(cx, {
+  return overrideContext<Context>(cx, {
     append: (entries, done) => {
       if (!happens(LOST)) cx.append(entries, done);
       else if (happens(GIVEN_UP)) cx.append([], () => done(new SmaltiError('STORAGE_FULL', 'planted')));

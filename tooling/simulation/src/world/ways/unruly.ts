@@ -9,8 +9,8 @@ import type {
   SessionPoll,
   SnapshotLease,
   StateSync,
+  SyncCloseContext,
   SyncContext,
-  SyncFarewell,
   SyncProvider,
   SyncProviderContext,
   SyncSession,
@@ -300,7 +300,7 @@ class UnrulySession implements Session {
     if (tag !== OWN_WORK) this.#honest.completed?.(tag, outcome, cx);
   }
 
-  close(farewell: SyncFarewell<unknown>): void {
+  close(farewell: SyncCloseContext<unknown>): void {
     const cx = this.#cx;
     this.#honest.close?.(farewell);
     const bye = (): unknown => farewell.sendTo('nobody' as PeerId, UNENCODABLE);

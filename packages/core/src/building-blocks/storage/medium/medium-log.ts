@@ -14,17 +14,17 @@ import { withShape } from '../../validation/shapes.ts';
 import { ENTRIES } from '../../validation/stored-shapes.ts';
 import type { LogChange } from './log-medium.ts';
 import { closed } from './medium-errors.ts';
-import type { MediumLine } from './medium-line.ts';
+import type { MediumQueue } from './medium-queue.ts';
 import type { OutlinedLog } from './outlined-log.ts';
 
 /** The `GroupLog` of a group whose entries are in a storage backend (`LogMedium`). */
 export class MediumLog implements GroupLog {
   readonly #log: OutlinedLog;
-  readonly #line: MediumLine;
+  readonly #line: MediumQueue;
   readonly #onClose: () => void;
   #closed = false;
 
-  constructor(log: OutlinedLog, line: MediumLine, onClose: () => void) {
+  constructor(log: OutlinedLog, line: MediumQueue, onClose: () => void) {
     this.#log = log;
     this.#line = line;
     this.#onClose = onClose;

@@ -18,8 +18,8 @@ import { withShape } from '../../validation/shapes.ts';
 import { KEPT_LOGS } from '../../validation/stored-shapes.ts';
 import { type KeptLogs, type LogChange, type LogMedium, outlineOf } from './log-medium.ts';
 import { closeQuietly, storageErrorOf } from './medium-errors.ts';
-import { MediumLine } from './medium-line.ts';
 import { MediumLog } from './medium-log.ts';
+import { MediumQueue } from './medium-queue.ts';
 import { OutlinedLog } from './outlined-log.ts';
 
 /** The options of `storeOver`. */
@@ -49,7 +49,7 @@ export async function storeOver(medium: LogMedium, given: StoreOver): Promise<Lo
     const kept = loaded ?? (await begin(medium, given));
     const { node } = kept.identity;
     if (node === given.node)
-      return new MediumStore(new MediumLine(medium, given.scheduler), kept, given.plugin);
+      return new MediumStore(new MediumQueue(medium, given.scheduler), kept, given.plugin);
     const text = `${medium.location} belongs to node ${node}, but this node is ${given.node}: give each node its own storage`;
     throw new SmaltiError('STORAGE_FOREIGN', text, { details: { owner: node, node: given.node } });
   } catch (error) {
@@ -69,11 +69,11 @@ class MediumStore implements LogStore {
   readonly identity: StoreIdentity;
   readonly durable = true;
   readonly record: NodeRecord;
-  readonly #line: MediumLine;
+  readonly #line: MediumQueue;
   readonly #logs: Map<GroupId, OutlinedLog>;
   readonly #open = new Set<GroupId>();
 
-  constructor(line: MediumLine, { identity, record, logs }: KeptLogs, plugin: StoreOver['plugin']) {
+  constructor(line: MediumQueue, { identity, record, logs }: KeptLogs, plugin: StoreOver['plugin']) {
     this.descriptor = { ...plugin, contract: 'log-store', contractVersion: CONTRACTS['log-store'] };
     this.identity = identity;
     this.record = recordIn(line, record);
@@ -110,7 +110,7 @@ class MediumStore implements LogStore {
   }
 }
 
-function recordIn(line: MediumLine, kept: Uint8Array): NodeRecord {
+function recordIn(line: MediumQueue, kept: Uint8Array): NodeRecord {
   let record = kept;
   return {
     get bytes() {

@@ -8,16 +8,16 @@ import type {
 import type { MemberKey } from '../../../vocabulary/ids.ts';
 import { groupsOf, keysOf } from '../handshake/checks.ts';
 import type { BondChannel } from './bond-channel.ts';
+import { BondEventQueue } from './bond-event-queue.ts';
 import { BondTable, keyOfPeer } from './bond-table.ts';
 import { Dial } from './dial.ts';
-import { EventLine } from './event-line.ts';
 import type { Switchboard } from './switchboard.ts';
 
 /** A {@link TransportGroup}: one group's bonds (peer connections) and connection attempts on a {@link Switchboard}. */
 export class AttachedGroup implements TransportGroup {
   readonly credentials: BondCredentials;
   readonly table: BondTable;
-  readonly line: EventLine;
+  readonly line: BondEventQueue;
   readonly #board: Switchboard;
   readonly #dials = new Map<string, Dial>();
   #closed = false;
@@ -29,7 +29,7 @@ export class AttachedGroup implements TransportGroup {
     this.#board = board;
     this.credentials = credentials;
     this.table = new BondTable(board.parts.clock, board.parts.limits.probeMs);
-    this.line = new EventLine(board.parts.scheduler, events);
+    this.line = new BondEventQueue(board.parts.scheduler, events);
   }
 
   get network(): string {

@@ -1,7 +1,7 @@
 import type { Link } from '../../../contracts/transport/link.ts';
 import type { Bond, Lane, PeerIdentity, Refusal } from '../../../contracts/transport/transport.ts';
 import type { GroupId } from '../../../vocabulary/ids.ts';
-import type { Proven } from '../handshake/opener.ts';
+import type { HandshakeResult } from '../handshake/opener.ts';
 import type { BondLimits } from './limits.ts';
 import type { LinkPulses } from './link-pulses.ts';
 import type { Pulse } from './pulse.ts';
@@ -49,7 +49,7 @@ export class BondChannel implements Bond {
   /** The size of the last rejected message in each lane, or null once the sender has been notified that the lane is writable. */
   readonly #refused: Record<Lane, number | null> = { control: null, bulk: null };
 
-  constructor(host: ChannelHost, channel: number, proven: Proven, openedHere: boolean) {
+  constructor(host: ChannelHost, channel: number, proven: HandshakeResult, openedHere: boolean) {
     this.host = host;
     this.pulse = host.pulses.of(channel);
     this.channel = channel;

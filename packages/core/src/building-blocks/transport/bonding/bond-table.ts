@@ -3,7 +3,7 @@ import type { Clock } from '../../../ports/clock.ts';
 import { type BootNonce, type MemberKey, memberKey } from '../../../vocabulary/ids.ts';
 import { showProcess } from '../handshake/checks.ts';
 import { BOND_ID_BYTES } from '../handshake/messages.ts';
-import type { Proven } from '../handshake/opener.ts';
+import type { HandshakeResult } from '../handshake/opener.ts';
 import { BondRefused } from '../refusals.ts';
 import type { BondChannel } from './bond-channel.ts';
 
@@ -124,7 +124,7 @@ export class BondTable {
    *
    * @throws BondRefused `ALREADY_BONDED` if the existing bond or attempt has priority.
    */
-  admit(local: PeerIdentity, { peer }: Proven, previous: Uint8Array): void {
+  admit(local: PeerIdentity, { peer }: HandshakeResult, previous: Uint8Array): void {
     const key = keyOfPeer(peer);
     const bond = this.#bonds.get(key);
     if (bond && bond.peer.boot !== peer.boot) throw this.#twoProcesses(bond, peer);

@@ -8,7 +8,7 @@ import type { BondLimits } from './limits.ts';
 const RECHECK_ADDRESS_MS = 30_000;
 
 /** The dependencies of a {@link Dial}. */
-export interface DialParts {
+export interface DialDeps {
   readonly address: string;
   readonly clock: Clock;
   readonly random: Random;
@@ -22,7 +22,7 @@ export interface DialParts {
 /** Keeps one group connected to one address, redialling with exponential backoff. */
 export class Dial {
   readonly address: string;
-  readonly #deps: DialParts;
+  readonly #deps: DialDeps;
   #timer: Timer | null = null;
   #failures = 0;
   #bondedAt = 0;
@@ -31,7 +31,7 @@ export class Dial {
   #rest: MemberKey | null = null;
   #isOwn = false;
 
-  constructor(deps: DialParts) {
+  constructor(deps: DialDeps) {
     this.address = deps.address;
     this.#deps = deps;
   }

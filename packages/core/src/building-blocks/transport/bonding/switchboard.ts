@@ -16,7 +16,7 @@ import { LinkSession } from './link-session.ts';
 import { RefusalReporter } from './refusal-reporter.ts';
 
 /** The dependencies of a {@link Switchboard}. */
-export interface SwitchboardParts {
+export interface SwitchboardDeps {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly random: Random;
@@ -31,13 +31,14 @@ export interface SwitchboardParts {
  * resolving simultaneous dials. A transport only has to supply links.
  */
 export class Switchboard {
-  readonly parts: SwitchboardParts;
+  /** The dependencies that were passed to the constructor. */
+  readonly parts: SwitchboardDeps;
   readonly refusals: RefusalReporter;
   readonly #groups = new Set<AttachedGroup>();
   readonly #sessions = new Set<LinkSession>();
   readonly #dialled = new Map<string, LinkSession>();
 
-  constructor(deps: SwitchboardParts) {
+  constructor(deps: SwitchboardDeps) {
     this.parts = deps;
     this.refusals = new RefusalReporter(deps.clock, deps.logger, this.#groups);
   }

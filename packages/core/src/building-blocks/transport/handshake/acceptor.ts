@@ -5,11 +5,11 @@ import type { GroupId } from '../../../vocabulary/ids.ts';
 import { BondRefused } from '../refusals.ts';
 import { chooseGroup, commonProtocol, groupsOf, keysOf, refuseForeign, refuseOneself } from './checks.ts';
 import { type Challenge, type HandshakeMessage, NONCE_BYTES, type Open, type Prove } from './messages.ts';
-import type { HandshakeStep, Proven } from './opener.ts';
+import type { HandshakeResult, HandshakeStep } from './opener.ts';
 import { bondIdOf, proofOf, secretOf } from './transcript.ts';
 
 /** The dependencies of an acceptor. `C` is the caller's type for a group. */
-export interface AcceptorParts<C extends { readonly credentials: BondCredentials }> {
+export interface AcceptorDeps<C extends { readonly credentials: BondCredentials }> {
   /** The groups that are open here, in the order in which they were opened. */
   readonly candidates: Iterable<C>;
   readonly hasher: Hasher;
@@ -20,7 +20,7 @@ export interface AcceptorParts<C extends { readonly credentials: BondCredentials
    * Called once, after the peer has authenticated and before this side sends its own proof. Throw BondRefused to reject the peer, for
    * example because a live bond with it exists. `previous` is the peer's `Prove.previous`.
    */
-  admit(candidate: C, proven: Proven, previous: Uint8Array): void;
+  admit(candidate: C, proven: HandshakeResult, previous: Uint8Array): void;
 }
 
 /** The acceptor's state after it has sent the challenge. */
@@ -33,13 +33,13 @@ interface Challenged<C> {
 
 /** The accepting side of a handshake. Pass each message to `receive`. A throw ends the handshake. */
 export class Acceptor<C extends { readonly credentials: BondCredentials }> {
-  readonly #deps: AcceptorParts<C>;
+  readonly #deps: AcceptorDeps<C>;
   #state: Challenged<C> | null = null;
   #claimed: PeerIdentity | null = null;
   #candidate: C | null = null;
   #over = false;
 
-  constructor(deps: AcceptorParts<C>) {
+  constructor(deps: AcceptorDeps<C>) {
     this.#deps = deps;
   }
 
@@ -146,7 +146,7 @@ export class Acceptor<C extends { readonly credentials: BondCredentials }> {
         },
       );
     }
-    const proven: Proven = {
+    const proven: HandshakeResult = {
       peer: open.identity,
       group: challenge.group,
       protocol: commonProtocol(local, open.identity),

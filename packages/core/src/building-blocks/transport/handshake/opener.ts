@@ -8,7 +8,7 @@ import { type Challenge, type HandshakeMessage, NONCE_BYTES, type Open, type Pro
 import { bondIdOf, proofOf, secretOf } from './transcript.ts';
 
 /** The result of a successful handshake. */
-export interface Proven {
+export interface HandshakeResult {
   readonly peer: PeerIdentity;
   readonly group: GroupId;
   /** The group protocol version to speak. */
@@ -22,11 +22,11 @@ export interface Proven {
 /** The result of handling one message: the reply to send, and the authenticated peer once the handshake is complete. */
 export interface HandshakeStep {
   readonly reply: HandshakeMessage | null;
-  readonly proven: Proven | null;
+  readonly proven: HandshakeResult | null;
 }
 
 /** The dependencies of an opener. */
-export interface OpenerParts {
+export interface OpenerDeps {
   readonly credentials: BondCredentials;
   readonly hasher: Hasher;
   readonly random: Random;
@@ -44,14 +44,14 @@ export interface OpenerParts {
  * the peer.
  */
 export class Opener {
-  readonly #deps: OpenerParts;
+  readonly #deps: OpenerDeps;
   readonly #local: PeerIdentity;
   readonly #open: Open;
   #challenge: Challenge | null = null;
   #previous: Uint8Array | null = null;
   #over = false;
 
-  constructor(deps: OpenerParts) {
+  constructor(deps: OpenerDeps) {
     const { credentials } = deps;
     this.#deps = deps;
     this.#local = credentials.local();
@@ -139,7 +139,7 @@ export class Opener {
     );
   }
 
-  #verify(proof: Uint8Array, challenge: Challenge, previous: Uint8Array): Proven {
+  #verify(proof: Uint8Array, challenge: Challenge, previous: Uint8Array): HandshakeResult {
     const { hasher, credentials, binding } = this.#deps;
     const conversation = { open: this.#open, challenge, previous, binding };
     const key = keysOf(credentials).find((each) =>

@@ -1,0 +1,66 @@
+import { type ChunkMemory, type ChunkName, type CutChunk, ReusedChunkMemory } from '@smalti/core';
+import { run, type Steps } from '@smalti/core/steps';
+
+/** Collects new chunks in one batch while the previous batch is being written, so that hashing and disk writes overlap. */
+export class ChunkBatches implements ChunkMemory {
+  readonly #put: (chunks: ReadonlyMap<ChunkName, Uint8Array>) => Steps<void>;
+  #chunks = new Map<ChunkName, Uint8Array>();
+  #bytes = 0;
+  #filling = new ReusedChunkMemory();
+  /** The memory of the previous batch, which must stay unchanged until it is written. */
+  #spare = new ReusedChunkMemory();
+  #isWriting = false;
+  #error: Error | null = null;
+  #written: () => void = () => {};
+
+  constructor(put: (chunks: ReadonlyMap<ChunkName, Uint8Array>) => Steps<void>) {
+    this.#put = put;
+  }
+
+  /** The size of the batch that is being filled. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  take(length: number): Uint8Array {
+    return this.#filling.take(length);
+  }
+
+  add(chunks: readonly CutChunk[]): void {
+    for (const { name, bytes } of chunks) {
+      this.#chunks.set(name, bytes);
+      this.#bytes += bytes.length;
+    }
+  }
+
+  /** Waits for the previous batch, and then starts to write this one. @throws the error of the previous batch. */
+  *write(): Steps<void> {
+    yield* this.#settle();
+    const chunks = this.#chunks;
+    [this.#chunks, this.#bytes] = [new Map(), 0];
+    [this.#filling, this.#spare] = [this.#spare, this.#filling];
+    this.#filling.reuse();
+    this.#isWriting = true;
+    run(this.#put(chunks), (error) => {
+      this.#isWriting = false;
+      this.#error = error;
+      this.#written();
+    });
+  }
+
+  /** Writes the remaining chunks, and waits until all are stored. */
+  *finish(): Steps<void> {
+    if (this.#bytes > 0) yield* this.write();
+    yield* this.#settle();
+  }
+
+  *#settle(): Steps<void> {
+    if (this.#isWriting) {
+      yield (resume) => {
+        this.#written = () => resume(null, undefined);
+      };
+      this.#written = () => {};
+    }
+    if (this.#error !== null) throw this.#error;
+  }
+}

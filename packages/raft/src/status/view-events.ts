@@ -1,0 +1,77 @@
+import type { Clock, Configuration } from '@smalti/core';
+import type { GroupEventBody } from '../api/events.ts';
+import type { SyncStatus } from '../catch-up/sync-status.ts';
+import type { EngineView } from '../engine/view.ts';
+
+/** The minimum interval between progress events, in milliseconds. */
+const PROGRESS_MS = 1_000;
+
+interface Seen {
+  readonly configuration: Configuration;
+  readonly full: boolean;
+  readonly doubt: boolean;
+  readonly sync: SyncStatus | null;
+}
+
+/**
+ * Derives events by comparing the engine's view and the sync status at the end of each event loop turn, while there is a listener. The
+ * first comparison only sets the baseline.
+ */
+export class ViewEvents {
+  readonly #clock: Pick<Clock, 'now'>;
+  readonly #emit: (news: GroupEventBody) => void;
+  #seen: Seen | null = null;
+  #progressAt = Number.NEGATIVE_INFINITY;
+
+  constructor(clock: Pick<Clock, 'now'>, emit: (news: GroupEventBody) => void) {
+    this.#clock = clock;
+    this.#emit = emit;
+  }
+
+  /** Drops the baseline for comparisons while there is no listener. */
+  forget(): void {
+    this.#seen = null;
+  }
+
+  update(view: Pick<EngineView, 'configuration' | 'full' | 'doubt'>, sync: SyncStatus | null): void {
+    const { configuration, full, doubt } = view;
+    const before = this.#seen;
+    this.#seen = { configuration, full, doubt, sync };
+    if (before === null) return;
+    if (configuration !== before.configuration) {
+      const { voters, learners, outgoing } = configuration;
+      this.#emit({ type: 'configuration', voters, learners, outgoing });
+    }
+    if (full !== before.full) this.#emit({ type: 'disk', full });
+    if (doubt !== before.doubt) this.#emit({ type: 'doubt', doubt });
+    if (sync !== null) this.#catchUp(before.sync, sync);
+  }
+
+  #catchUp(before: SyncStatus | null, now: SyncStatus): void {
+    const type = 'catch-up';
+    const earlier = before?.session ?? null;
+    const strategy = earlier?.strategy ?? null;
+    const [done, failed] = [before?.totals.done ?? 0, before?.totals.failed ?? 0];
+    const another = now.totals.sessions !== (before?.totals.sessions ?? 0);
+    for (let i = failed; i < now.totals.failed; i++) {
+      this.#emit({ type, stage: 'failed', strategy, reason: now.failure?.message ?? null });
+    }
+    for (let i = done; i < now.totals.done; i++) this.#emit({ type, stage: 'done', strategy });
+    const settled = now.totals.done > done || now.totals.failed > failed;
+    if (strategy !== null && !settled && (another || now.session === null)) {
+      this.#emit({ type, stage: 'ended', strategy });
+    }
+    const { session } = now;
+    if (session === null) return;
+    if (another) {
+      const { position, ceiling } = session;
+      this.#progressAt = Number.NEGATIVE_INFINITY;
+      this.#emit({ type, stage: 'opened', strategy: session.strategy, position, ceiling });
+    }
+    const { progress } = session;
+    if (progress === null || progress === earlier?.progress) return;
+    if (this.#clock.now() < this.#progressAt + PROGRESS_MS) return;
+    this.#progressAt = this.#clock.now();
+    this.#emit({ type, stage: 'progress', strategy: session.strategy, progress });
+  }
+}

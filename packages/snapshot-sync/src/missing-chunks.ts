@@ -1,0 +1,315 @@
+import {
+  type Anchor,
+  type CheckpointRoot,
+  type ChunkName,
+  ChunkPlan,
+  DamagedChunk,
+  type Hasher,
+  isNameOf,
+  MAX_ROOT_BYTES,
+  type PlanBytes,
+  SEGMENT_BOUNDS,
+  SmaltiError,
+  type SnapshotLease,
+  type SnapshotWriter,
+} from '@smalti/core';
+import type { SessionContext } from './context.ts';
+import type { Settings } from './options.ts';
+import { WantedChunks } from './wanted-chunks.ts';
+import { WholeChunks } from './whole-chunks.ts';
+
+/** The memory budget reserved for a Merkle tree chunk that may have children, as a multiple of the format's `maxBytes`. */
+const COST_OF_NODE = SEGMENT_BOUNDS;
+/** The bookkeeping overhead of a chunk in flight, in bytes. */
+const COST_OF_NAME = 512;
+/** The maximum number of concurrent local reads, kept below the runtime's limit per session. */
+const MAX_LOCAL_READS = 32;
+/** While a put is in flight, the next put waits until this many bytes have accumulated. */
+const PUT_BYTES = 256 * 1024;
+/** The maximum bytes of puts in flight. The runtime rejects more, unless they belong to a single put. */
+const MAX_PUT_BYTES = 16 * 1024 * 1024;
+/** The share of the memory limit (`windowBytes`) that may hold data which is received but not yet durable. A crash loses this data. */
+const UNSYNCED_SHARE = 1 / 4;
+/** After installs have reported this many missing chunks, the whole checkpoint is checked again. */
+const MAX_REPAIRS = 16;
+/** The duration of leases on the local store, in milliseconds: just below the runtime's maximum. */
+const LEASE_MS = 110_000;
+/** How many of the most recently fetched checkpoints stay leased. The runtime allows only a few leases. */
+const MAX_ROOTS = 8;
+
+/** The result of receiving a chunk. */
+export type Arrival = 'good' | 'unneeded' | 'damaged';
+
+/**
+ * Tracks the chunks of one checkpoint that this node lacks. It descends the Merkle tree where hashes differ, reuses chunks that an
+ * earlier session stored, and stores new chunks as they arrive.
+ */
+export class MissingChunks {
+  readonly #settings: Settings;
+  readonly #cx: SessionContext;
+  /** Cached, because it is needed for every chunk and each access to the context runs a revocation check. */
+  readonly #hasher: Hasher;
+  readonly #view: SnapshotWriter;
+  readonly #whole: WholeChunks;
+  /** The lease that protects every chunk that this session stores from garbage collection. */
+  readonly #lease: SnapshotLease;
+  /**
+   * The leases that protect the chunks of earlier sessions from garbage collection, one per checkpoint. The current checkpoint's lease
+   * is last.
+   */
+  readonly #rootLeases: SnapshotLease[] = [];
+  #anchor: Anchor;
+  #plan: ChunkPlan;
+  /** True once local checkpoints are no longer trusted to be complete. Every chunk is then checked. */
+  #everything = false;
+  #repairs = 0;
+  /** The chunks taken from the fetch plan but not yet obtained, with the memory reserved for each. */
+  readonly #needed = new Map<ChunkName, number>();
+  #neededBytes = 0;
+  /** The needed chunks that have not been requested from a peer. */
+  readonly #wanted = new WantedChunks();
+  /** The needed chunks that may be in the local store. */
+  #localCandidates: ChunkName[] = [];
+  #localReads = 0;
+  /** The chunks that an install reported missing. They are verified only by their hash. */
+  readonly #missed = new Set<ChunkName>();
+  #batch = new Map<ChunkName, Uint8Array>();
+  #batchBytes = 0;
+  #puttingBytes = 0;
+  /** The total bytes of valid chunks received from peers. It never decreases. */
+  fetchedBytes = 0;
+  /** The peak bytes of chunks that were fetched but not yet stored. */
+  mostHeldBytes = 0;
+  /** The number of chunks and subtrees found locally. */
+  reused = 0;
+  /** The error that ends the session, or null. */
+  failure: SmaltiError | null = null;
+
+  constructor(settings: Settings, anchor: Anchor, view: SnapshotWriter, cx: SessionContext) {
+    this.#settings = settings;
+    this.#cx = cx;
+    this.#hasher = cx.hasher;
+    this.#view = view;
+    this.#anchor = anchor;
+    this.#lease = view.lease(null, cx.clock.now() + LEASE_MS);
+    this.#rootLeases.push(view.lease(anchor.root, cx.clock.now() + LEASE_MS));
+    this.#whole = new WholeChunks(view, cx.hasher, cx.clock, () => cx.wakeAfter(0));
+    this.#plan = this.#newPlan();
+  }
+
+  get anchor(): Anchor {
+    return this.#anchor;
+  }
+
+  /** The checkpoint's root, or null until it has arrived. */
+  get root(): CheckpointRoot | null {
+    return this.#plan.root;
+  }
+
+  get bytes(): PlanBytes {
+    return this.#plan.bytes;
+  }
+
+  /** The bytes still missing. This is 0 until the root has arrived. */
+  get missingBytes(): number {
+    const { total, added, reused } = this.#plan.bytes;
+    return total - added - reused;
+  }
+
+  /** The number of chunks that have not been requested. */
+  get wanted(): number {
+    return this.#wanted.size;
+  }
+
+  /** True if so much received data is not yet durable that requests must pause. */
+  get full(): boolean {
+    return this.#puttingBytes + this.#batchBytes >= this.#settings.windowBytes * UNSYNCED_SHARE;
+  }
+
+  /** True when all chunks are in the store. */
+  get done(): boolean {
+    const idle = this.#localReads === 0 && this.#puttingBytes === 0 && this.#batch.size === 0;
+    return idle && this.#whole.done && this.#plan.done && this.#missed.size === 0;
+  }
+
+  needs(name: ChunkName): boolean {
+    return this.#needed.has(name) || this.#missed.has(name);
+  }
+
+  /** Switches to another checkpoint. Chunks already stored are kept. */
+  moveTo(anchor: Anchor): void {
+    this.#anchor = anchor;
+    this.#everything = false;
+    this.#repairs = 0;
+    if (this.#rootLeases.length === MAX_ROOTS) this.#rootLeases.shift()?.release();
+    this.#rootLeases.push(this.#view.lease(anchor.root, this.#cx.clock.now() + LEASE_MS));
+    this.#begin();
+  }
+
+  /** Extends the local leases after progress. */
+  renew(): void {
+    const until = this.#cx.clock.now() + LEASE_MS;
+    this.#lease.renew(until);
+    this.#rootLeases.at(-1)?.renew(until);
+  }
+
+  /** Releases the local leases, once a committed checkpoint protects the chunks. */
+  release(): void {
+    this.#lease.release();
+    for (const lease of this.#rootLeases.splice(0)) lease.release();
+  }
+
+  /** Finds more missing chunks while the memory window has space. Called on each poll. */
+  fill(): void {
+    if (!this.#whole.done) return;
+    while (this.#hasRoom) {
+      const [name] = this.#plan.take(1);
+      if (name === undefined) break;
+      const cost = this.#costOf(name);
+      this.#needed.set(name, cost);
+      this.#neededBytes += cost;
+      if (this.#view.has(name)) this.#localCandidates.push(name);
+      else this.#wanted.add(name);
+    }
+    while (this.#localReads < MAX_LOCAL_READS && this.#readNextLocal());
+  }
+
+  /** True if the memory window has space for any one chunk. An empty window always admits one, whatever its size. */
+  get #hasRoom(): boolean {
+    const held = this.#puttingBytes + this.#batchBytes + this.#neededBytes;
+    return held === 0 || held + this.#maxCost <= this.#settings.windowBytes;
+  }
+
+  get #maxCost(): number {
+    return this.#plan.root === null ? MAX_ROOT_BYTES : COST_OF_NODE * this.#plan.format.maxBytes;
+  }
+
+  #costOf(name: ChunkName): number {
+    const isKnown = this.#plan.root !== null && !this.#plan.mayNameOthers(name);
+    return isKnown ? this.#plan.likelyBytes(name) + COST_OF_NAME : this.#maxCost;
+  }
+
+  /**
+   * Takes up to `most` unrequested chunks totalling about `bytes`, among those that `may` accepts. Takes at least one such chunk if
+   * there is any, but none while `full` is true.
+   */
+  pick(most: number, bytes: number, may: (name: ChunkName) => boolean): readonly ChunkName[] {
+    const names: ChunkName[] = [];
+    if (this.full) return names;
+    let left = bytes;
+    for (const name of this.#wanted) {
+      if (names.length >= most) break;
+      if (!may(name)) continue;
+      left -= this.#plan.root === null ? MAX_ROOT_BYTES : this.#plan.likelyBytes(name);
+      if (left < 0 && names.length > 0) break;
+      names.push(name);
+    }
+    for (const name of names) this.#wanted.delete(name);
+    return names;
+  }
+
+  /** Requeues a chunk whose request failed. */
+  back(name: ChunkName): void {
+    if (this.needs(name)) this.#wanted.back(name);
+  }
+
+  /** Verifies a received chunk and queues it for storing. */
+  arrived(name: ChunkName, bytes: Uint8Array): Arrival {
+    if (!this.needs(name)) return 'unneeded';
+    if (this.#missed.has(name) && !isNameOf(name, bytes, this.#hasher)) return 'damaged';
+    if (this.#needed.has(name) && !this.#add(name, bytes)) return 'damaged';
+    this.#missed.delete(name);
+    this.#wanted.delete(name);
+    this.#batch.set(name, bytes);
+    this.#batchBytes += bytes.length;
+    this.fetchedBytes += bytes.length;
+    this.mostHeldBytes = Math.max(this.mostHeldBytes, this.#puttingBytes + this.#batchBytes);
+    return 'good';
+  }
+
+  /** Stores the received chunks. Called on each poll. */
+  flush(): void {
+    if (this.#batch.size === 0) return;
+    const bytes = this.#batchBytes;
+    if (this.#puttingBytes > 0 && (bytes < PUT_BYTES || this.#puttingBytes + bytes > MAX_PUT_BYTES)) return;
+    const batch = this.#batch;
+    this.#batch = new Map();
+    this.#batchBytes = 0;
+    this.#puttingBytes += bytes;
+    this.#view.put(batch, (error) => {
+      this.#puttingBytes -= bytes;
+      if (error !== null) this.#fail(`the store rejected a chunk: ${error.message}`, error);
+    });
+  }
+
+  /** Fetches a chunk that an install reported missing, even if the store claims to have it. */
+  repair(chunk: ChunkName): void {
+    this.#repairs += 1;
+    if (this.#repairs <= MAX_REPAIRS) {
+      this.#missed.add(chunk);
+      this.#wanted.add(chunk);
+      return;
+    }
+    if (this.#everything) {
+      this.#fail(`chunk ${chunk} of the checkpoint keeps disappearing after it is stored`);
+      return;
+    }
+    this.#everything = true;
+    this.#begin();
+  }
+
+  #begin(): void {
+    this.#plan = this.#newPlan();
+    this.#needed.clear();
+    this.#neededBytes = 0;
+    this.#wanted.clear();
+    this.#localCandidates = [];
+    this.#localReads = 0;
+    this.#missed.clear();
+  }
+
+  #newPlan(): ChunkPlan {
+    const whole = (name: ChunkName): boolean => {
+      if (this.#everything || !this.#whole.has(name)) return false;
+      this.reused += 1;
+      return true;
+    };
+    return new ChunkPlan({ root: this.#anchor.root, hasher: this.#hasher, whole });
+  }
+
+  /** Starts reading the next chunk that should be in the store. Returns false if there is none. */
+  #readNextLocal(): boolean {
+    const name = this.#localCandidates.shift();
+    if (name === undefined) return false;
+    const plan = this.#plan;
+    this.#localReads += 1;
+    this.#view.get(name, (_, bytes) => {
+      if (this.#plan !== plan) return;
+      this.#localReads -= 1;
+      if (bytes !== null && this.#add(name, bytes)) this.reused += 1;
+      else this.back(name);
+    });
+    return true;
+  }
+
+  /** Adds a chunk to the fetch plan. Returns false if the chunk fails verification. */
+  #add(name: ChunkName, bytes: Uint8Array): boolean {
+    try {
+      this.#plan.add(name, bytes);
+    } catch (error) {
+      if (!(error instanceof DamagedChunk)) throw error;
+      // If the hash matches, no peer can send better bytes. The parent chunk then describes this chunk wrongly, although a majority
+      // agreed on the checkpoint.
+      if (isNameOf(name, bytes, this.#hasher))
+        this.#fail(`the checkpoint is invalid: ${error.message}`, error);
+      return false;
+    }
+    this.#neededBytes -= this.#needed.get(name) ?? 0;
+    this.#needed.delete(name);
+    return true;
+  }
+
+  #fail(message: string, cause?: unknown): void {
+    this.failure ??= new SmaltiError('CANNOT_SYNC', message, { cause });
+  }
+}

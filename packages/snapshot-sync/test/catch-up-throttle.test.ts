@@ -1,0 +1,55 @@
+import { makeLog, TIMING } from '@smalti/sync-harness';
+import { describe, expect, it } from 'vitest';
+import { Bench } from './bench.ts';
+import { checkpointAt } from './checkpoint-at.ts';
+
+const KIB = 1024;
+const RATE = 128 * KIB;
+const SOURCE = makeLog(1_000);
+const CHECKPOINT = checkpointAt(SOURCE[499], 30_000);
+
+/** Returns a joiner that has fetched for two seconds, while the leader announces an entry every 20 ms. */
+function fetching(): Bench {
+  const options = { busyBytesPerSecond: RATE };
+  const bench = new Bench({
+    source: SOURCE,
+    checkpoints: [CHECKPOINT],
+    options,
+    position: 600,
+    ceiling: 600,
+  });
+  for (const name of ['a', 'leader']) bench.add(name);
+  bench.joiner.start();
+  for (let i = 1; i <= 400; i++) {
+    bench.sim.schedule(20 * i, 'commit', () => {
+      bench.joiner.ceiling = 600 + i;
+      bench.joiner.wake();
+    });
+  }
+  bench.pass(2_000);
+  return bench;
+}
+
+/** Returns the chunk bytes received in the next two seconds, as a fraction of the rate limit. */
+function shareOfRate(bench: Bench): number {
+  const before = bench.chunkBytes();
+  bench.pass(2_000);
+  return (bench.chunkBytes() - before) / (2 * RATE);
+}
+
+describe('while the group commits, chunks are fetched', () => {
+  it('at the configured rate', () => {
+    expect(shareOfRate(fetching())).toBeCloseTo(1, 0.8);
+  });
+});
+
+it('in an idle group, the cap costs at most two heartbeats', () => {
+  const took = (busyBytesPerSecond: number): number => {
+    const bench = new Bench({ source: SOURCE, checkpoints: [CHECKPOINT], options: { busyBytesPerSecond } });
+    for (const name of ['a', 'leader']) bench.add(name);
+    bench.joiner.start();
+    bench.runTo(0.5);
+    return bench.sim.now;
+  };
+  expect(took(KIB) - took(0)).toBeLessThanOrEqual(2 * TIMING.heartbeatMs);
+});

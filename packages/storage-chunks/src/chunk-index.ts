@@ -1,0 +1,152 @@
+import type { ChunkName } from '@smalti/core';
+import { ChunkTable, type Row } from './chunk-table.ts';
+import type { Pack } from './files/pack.ts';
+
+export type { Row } from './chunk-table.ts';
+
+/** The location of a chunk. */
+export interface Place {
+  readonly pack: Pack;
+  readonly at: number;
+  readonly length: number;
+}
+
+/** The column numbers within a chunk's index row. */
+const PACK = 0;
+const AT = 1;
+const LENGTH = 2;
+/** The logical time of the chunk's latest put: see {@link ChunkIndex.clock}. */
+const TOUCHED = 3;
+/** The last index generation in which the chunk's subtree was found complete. */
+const WHOLE = 4;
+/** 1 if the chunk is known only from an index file, and this process has not read it yet. */
+const UNREAD = 5;
+const COLUMNS = 6;
+
+/** The pack number of unused rows. */
+const NO_PACK = 0xffff_ffff;
+
+/** The index of all durable chunks in the store. */
+export class ChunkIndex {
+  readonly #table = new ChunkTable(COLUMNS);
+  /** The packs that hold indexed chunks, by number. */
+  readonly #packs = new Map<number, Pack>();
+  /** A logical clock that orders puts. It must stay below 2^32, which allows for a petabyte of puts. */
+  clock = 1;
+  /** Incremented when a chunk is lost or a collection round starts, which invalidates all findings that a subtree is complete. */
+  generation = 1;
+
+  has(name: ChunkName): boolean {
+    return this.find(name) !== null;
+  }
+
+  find(name: ChunkName): Row | null {
+    return this.#table.find(name);
+  }
+
+  get(name: ChunkName): Place | null {
+    const row = this.find(name);
+    const pack = row === null ? null : this.packOf(row);
+    if (row === null || pack === null) return null;
+    return { pack, at: this.#table.get(row, AT), length: this.lengthOf(row) };
+  }
+
+  /** Records the location of a durable chunk. `isUnread` is true if only an index file shows that the chunk is there. */
+  set(name: ChunkName, pack: Pack, at: number, length: number, isUnread = false): void {
+    const found = this.find(name);
+    if (found !== null) this.#leave(found);
+    const row = found ?? this.#table.add(name);
+    pack.chunks += 1;
+    this.#packs.set(pack.number, pack);
+    this.#table.set(row, PACK, pack.number);
+    this.#table.set(row, AT, at);
+    this.#table.set(row, LENGTH, length);
+    this.#table.set(row, TOUCHED, this.clock);
+    this.#table.set(row, UNREAD, Number(isUnread));
+  }
+
+  /** Returns true if a chunk is known only from an index file, so that damage since the file was written has gone unnoticed. */
+  isUnread(name: ChunkName): boolean {
+    const row = this.find(name);
+    return row !== null && this.#table.get(row, UNREAD) === 1;
+  }
+
+  /** Records that a chunk was read and found intact. */
+  wasRead(name: ChunkName): void {
+    const row = this.find(name);
+    if (row !== null) this.#table.set(row, UNREAD, 0);
+  }
+
+  /** Records that a chunk was put again. Returns false if it is not stored. */
+  touch(name: ChunkName): boolean {
+    const row = this.find(name);
+    if (row !== null) this.touchRow(row);
+    return row !== null;
+  }
+
+  /** Protects a chunk from garbage collection as if it had just been put. */
+  touchRow(row: Row): void {
+    this.#table.set(row, TOUCHED, this.clock);
+  }
+
+  /** Removes a damaged chunk. Does nothing if the chunk has moved meanwhile. */
+  lose(name: ChunkName, pack: Pack, at: number): void {
+    const row = this.find(name);
+    if (row === null || this.packOf(row) !== pack || this.#table.get(row, AT) !== at) return;
+    this.forget(row);
+    this.generation += 1;
+    pack.damagedIn = this.generation;
+  }
+
+  /** Returns true if the chunk's subtree was found complete in `generation`. */
+  isWhole(name: ChunkName, generation: number): boolean {
+    const row = this.find(name);
+    return row !== null && this.#table.get(row, WHOLE) === generation;
+  }
+
+  /** Iterates over the rows in use. Rows added or removed during the iteration may or may not be included. */
+  *rows(): IterableIterator<Row> {
+    for (let row = 0; row < this.#table.rows; row++) if (this.packOf(row) !== null) yield row;
+  }
+
+  nameOf(row: Row): ChunkName {
+    return this.#table.nameOf(row);
+  }
+
+  /** Returns the pack that holds a row's chunk, or null if the row is unused. */
+  packOf(row: Row): Pack | null {
+    return this.#packs.get(this.#table.get(row, PACK)) ?? null;
+  }
+
+  lengthOf(row: Row): number {
+    return this.#table.get(row, LENGTH);
+  }
+
+  touchedOf(row: Row): number {
+    return this.#table.get(row, TOUCHED);
+  }
+
+  /** Returns the last generation in which the chunk's subtree was found complete, or 0. */
+  wholeOf(row: Row): number {
+    return this.#table.get(row, WHOLE);
+  }
+
+  /** Records that the chunk's subtree is complete in `generation`. */
+  setWhole(row: Row, generation: number): void {
+    this.#table.set(row, WHOLE, generation);
+  }
+
+  /** Removes a chunk from the index. The chunk must be either damaged, or garbage that no live chunk references. */
+  forget(row: Row): void {
+    this.#leave(row);
+    this.#table.set(row, PACK, NO_PACK);
+    this.#table.remove(row);
+  }
+
+  #leave(row: Row): void {
+    const pack = this.packOf(row);
+    if (pack === null) return;
+    pack.chunks -= 1;
+    if (pack.chunks === 0) this.#packs.delete(pack.number);
+  }
+}

@@ -1,0 +1,161 @@
+import { type ChunkName, toHex } from '@smalti/core';
+
+/** The number of leading bits of a name that select its shard. */
+const SHARD_BITS = 8;
+const NAME_DIGITS = 64;
+const WORD_DIGITS = 8;
+const NAME_WORDS = NAME_DIGITS / WORD_DIGITS;
+const SLAB_BITS = 9;
+const SLAB_ROWS = 1 << SLAB_BITS;
+const FIRST_SLOTS = 8;
+/** The slots shared by all empty shards. This array is never written. */
+const NO_SLOTS = new Uint32Array(1);
+
+/** A handle for a chunk's data. It is valid until the chunk is removed, and is then reused. */
+export type Row = number;
+
+/**
+ * A compact hash table from chunk names to a few unsigned 32-bit integers. A large state has millions of chunks, and an object and
+ * a string for each would take four times the memory. Here a chunk takes one row in a slab of integers, plus about eight bytes for
+ * lookup.
+ *
+ * Rows never move, so growing the table copies no rows. Lookup uses open addressing in many small shards, because a shard that grows is
+ * rehashed all at once. Memory use is determined by the peak number of chunks.
+ */
+export class ChunkTable {
+  readonly #words: number;
+  readonly #slabs: Uint32Array[] = [];
+  /** Each slot holds its row number plus one, or 0 if it is empty. */
+  readonly #shards: Uint32Array[] = Array.from({ length: 1 << SHARD_BITS }, () => NO_SLOTS);
+  readonly #sizes = new Uint32Array(1 << SHARD_BITS);
+  readonly #free: Row[] = [];
+  #rows = 0;
+
+  /** @param columns the number of integers stored with each chunk. */
+  constructor(columns: number) {
+    this.#words = NAME_WORDS + columns;
+  }
+
+  /** An exclusive upper bound on row numbers. Some rows below it may be unused. */
+  get rows(): number {
+    return this.#rows;
+  }
+
+  find(name: ChunkName): Row | null {
+    const head = wordOf(name, 0);
+    const slots = this.#shards[shardOf(head)] as Uint32Array;
+    const mask = slots.length - 1;
+    for (let slot = head & mask; ; slot = (slot + 1) & mask) {
+      const row = (slots[slot] as number) - 1;
+      if (row < 0) return null;
+      if (this.#word(row, 0) === head && this.#isOf(row, name)) return row;
+    }
+  }
+
+  /** Adds a name that is not in the table yet, with all columns set to 0. */
+  add(name: ChunkName): Row {
+    const row = this.#free.pop() ?? this.#newRow();
+    const slab = this.#slabs[row >>> SLAB_BITS] as Uint32Array;
+    const from = (row & (SLAB_ROWS - 1)) * this.#words;
+    slab.fill(0, from, from + this.#words);
+    for (let i = 0; i < NAME_WORDS; i++) slab[from + i] = wordOf(name, i);
+    const shard = shardOf(this.#word(row, 0));
+    const size = (this.#sizes[shard] as number) + 1;
+    this.#sizes[shard] = size;
+    let slots = this.#shards[shard] as Uint32Array;
+    if (3 * size > 2 * slots.length) {
+      const old = slots;
+      slots = new Uint32Array(Math.max(FIRST_SLOTS, 2 * old.length));
+      this.#shards[shard] = slots;
+      for (const held of old) if (held > 0) this.#enter(slots, held - 1);
+    }
+    this.#enter(slots, row);
+    return row;
+  }
+
+  /** Removes a row that is in use. Its columns keep their values until the row is reused. */
+  remove(row: Row): void {
+    const shard = shardOf(this.#word(row, 0));
+    const slots = this.#shards[shard] as Uint32Array;
+    const mask = slots.length - 1;
+    let hole = this.#home(row, mask);
+    while (slots[hole] !== row + 1) hole = (hole + 1) & mask;
+    // Backward-shift deletion: move up the later entries that the hole would make unreachable.
+    for (let slot = (hole + 1) & mask; slots[slot] !== 0; slot = (slot + 1) & mask) {
+      const held = slots[slot] as number;
+      const way = (slot - this.#home(held - 1, mask)) & mask;
+      if (way < ((slot - hole) & mask)) continue;
+      slots[hole] = held;
+      hole = slot;
+    }
+    slots[hole] = 0;
+    this.#sizes[shard] = (this.#sizes[shard] as number) - 1;
+    this.#free.push(row);
+  }
+
+  nameOf(row: Row): ChunkName {
+    const bytes = new DataView(new ArrayBuffer(NAME_DIGITS / 2));
+    for (let i = 0; i < NAME_WORDS; i++) bytes.setUint32(4 * i, this.#word(row, i));
+    return toHex(new Uint8Array(bytes.buffer)) as ChunkName;
+  }
+
+  get(row: Row, column: number): number {
+    return this.#word(row, NAME_WORDS + column);
+  }
+
+  set(row: Row, column: number, value: number): void {
+    const slab = this.#slabs[row >>> SLAB_BITS] as Uint32Array;
+    slab[(row & (SLAB_ROWS - 1)) * this.#words + NAME_WORDS + column] = value;
+  }
+
+  #newRow(): Row {
+    const row = this.#rows;
+    if (row >>> SLAB_BITS === this.#slabs.length) this.#slabs.push(new Uint32Array(SLAB_ROWS * this.#words));
+    this.#rows += 1;
+    return row;
+  }
+
+  #word(row: Row, at: number): number {
+    const slab = this.#slabs[row >>> SLAB_BITS] as Uint32Array;
+    return slab[(row & (SLAB_ROWS - 1)) * this.#words + at] as number;
+  }
+
+  #isOf(row: Row, name: ChunkName): boolean {
+    for (let i = 1; i < NAME_WORDS; i++) if (this.#word(row, i) !== wordOf(name, i)) return false;
+    return name.length === NAME_DIGITS;
+  }
+
+  #enter(slots: Uint32Array, row: Row): void {
+    const mask = slots.length - 1;
+    let slot = this.#home(row, mask);
+    while (slots[slot] !== 0) slot = (slot + 1) & mask;
+    slots[slot] = row + 1;
+  }
+
+  /** Returns the slot at which probing for the row starts. */
+  #home(row: Row, mask: number): number {
+    return this.#word(row, 0) & mask;
+  }
+}
+
+function shardOf(head: number): number {
+  return head >>> (32 - SHARD_BITS);
+}
+
+/** The value of each lower-case hex digit by character code, and -1 for other characters. */
+const VALUES = Int8Array.from({ length: 128 }, (_, code) =>
+  '0123456789abcdef'.indexOf(String.fromCharCode(code)),
+);
+
+/** Parses one group of eight hex digits of a name. Returns -1 if they are invalid. */
+function wordOf(name: ChunkName, word: number): number {
+  const from = WORD_DIGITS * word;
+  let value = 0;
+  let all = 0;
+  for (let at = from; at < from + WORD_DIGITS; at++) {
+    const digit = VALUES[name.charCodeAt(at)] ?? -1;
+    value = (value << 4) | digit;
+    all |= digit;
+  }
+  return all < 0 ? -1 : value >>> 0;
+}

@@ -1,0 +1,185 @@
+import { type ChunkName, DiskError, isNameOf } from '@smalti/core';
+import { run as runSteps, type Steps, TimeSlice } from '@smalti/core/steps';
+import type { ChunkIndex, Place } from '../chunk-index.ts';
+import { isFull } from '../errors.ts';
+import { type Environment, TURN_MS } from './environment.ts';
+import type { IndexFiles } from './index-files.ts';
+
+/** Chunks at most this many bytes apart are read together, because reading the gap costs less than another read. */
+const MAX_GAP = 16 * 1024;
+/** The maximum bytes in one read, unless a single chunk is larger. */
+const MAX_RUN = 512 * 1024;
+
+/** A pending request for a chunk. */
+interface ChunkRequest extends Place {
+  readonly name: ChunkName;
+  readonly done: (bytes: Uint8Array | null) => void;
+}
+
+/** The bytes that were read, and their offset in the pack. */
+interface Found {
+  readonly bytes: Uint8Array;
+  readonly at: number;
+  readonly kept: (chunk: Uint8Array) => Uint8Array;
+}
+
+/**
+ * Reads chunks, and verifies each against its name. Requests made in the same turn of the event loop are coalesced if the chunks are
+ * close together in a pack: chunks are small, and neighbours are usually requested together.
+ */
+export class ChunkReads {
+  readonly #env: Environment;
+  readonly #index: ChunkIndex;
+  readonly #indexFiles: IndexFiles;
+  #wanted: ChunkRequest[] = [];
+  #missing: (() => void)[] = [];
+  #due = false;
+
+  constructor(env: Environment, index: ChunkIndex, indexFiles: IndexFiles) {
+    this.#env = env;
+    this.#index = index;
+    this.#indexFiles = indexFiles;
+  }
+
+  /** Reads a chunk. `done` receives null if the chunk is missing or damaged. A damaged chunk is removed from the index. */
+  get(name: ChunkName, done: (bytes: Uint8Array | null) => void): void {
+    const place = this.#index.get(name);
+    if (place === null) {
+      this.#missing.push(() => done(null));
+    } else {
+      const { pack, at, length } = place;
+      // Keep the file open until this read has finished.
+      pack.reading += 1;
+      this.#wanted.push({ name, pack, at, length, done });
+    }
+    if (this.#due) return;
+    this.#due = true;
+    this.#env.scheduler.endOfTurn(() => this.#begin());
+  }
+
+  /**
+   * Reads a chunk as {@link get} does, but synchronously. The index always points to a durable copy in an open pack, because a chunk that
+   * is moved keeps its old location until the new copy is written. A failed read is repeated once, because null makes the caller repair
+   * its state.
+   */
+  getNow(name: ChunkName): Uint8Array | null {
+    const place = this.#index.get(name);
+    const readNow = place?.pack.file.readNow?.bind(place.pack.file, place.at, place.length);
+    if (place === null || readNow === undefined) return null;
+    let bytes: Uint8Array;
+    try {
+      bytes = retryOnce(readNow);
+    } catch (error) {
+      // Neither a lack of resources nor an exception that the device did not cause is evidence of damage.
+      if (error instanceof DiskError && !isFull(error)) this.#lose(name, place, error);
+      else this.#env.logger.warn('a checkpoint chunk cannot be read at the moment', { part: name, error });
+      return null;
+    }
+    if (this.#verify(name, place, bytes)) return bytes;
+    this.#lose(name, place, null);
+    return null;
+  }
+
+  #begin(): void {
+    const wanted = this.#wanted;
+    const missing = this.#missing;
+    this.#wanted = [];
+    this.#missing = [];
+    this.#due = false;
+    for (const run of runsOf(wanted)) this.#read(run);
+    for (const notify of missing) notify();
+  }
+
+  #read(run: readonly ChunkRequest[]): void {
+    const [{ pack, at }] = run as readonly [ChunkRequest];
+    const length = endOf(run) - at;
+    const used = run.reduce((sum, chunk) => sum + chunk.length, 0);
+    pack.file.readAt(at, length, (error, bytes) => {
+      if (error !== null && run.length > 1) {
+        // Retry each chunk separately, so that one unreadable sector does not lose the neighbouring chunks.
+        for (const one of run) this.#read([one]);
+        return;
+      }
+      pack.reading -= run.length;
+      if (pack.removed && pack.reading === 0) pack.file.close(() => {});
+      // Return views of the buffer, or copies if views would keep a mostly unused buffer alive.
+      const kept = (chunk: Uint8Array): Uint8Array => (2 * used < length ? chunk.slice() : chunk);
+      runSteps(this.#deliver(run, error === null ? { bytes, at, kept } : null, error), (thrown) => {
+        // An exception from a caller's callback is a bug, and must not be swallowed.
+        if (thrown !== null) throw thrown;
+      });
+    });
+  }
+
+  /**
+   * Verifies and delivers the chunks of one read. There can be hundreds, so the work is spread over several event loop turns. The time
+   * is charged as background work, but this method never waits for the pacer: the callers do that before they request more chunks.
+   */
+  *#deliver(run: readonly ChunkRequest[], found: Found | null, error: Error | null): Steps<void> {
+    const { clock, scheduler } = this.#env;
+    const timeSlice = new TimeSlice(clock, scheduler, { ms: TURN_MS, most: MAX_RUN });
+    for (const one of run) {
+      const from = one.at - (found?.at ?? 0);
+      const chunk = found?.kept(found.bytes.subarray(from, from + one.length)) ?? null;
+      const isGood = chunk !== null && this.#verify(one.name, one, chunk);
+      if (!isGood) this.#lose(one.name, one, error);
+      one.done(isGood ? chunk : null);
+      if (!timeSlice.did(one.length)) continue;
+      scheduler.pacer?.worked(timeSlice.elapsedMs);
+      yield* timeSlice.rest();
+    }
+    scheduler.pacer?.worked(timeSlice.elapsedMs);
+  }
+
+  #verify(name: ChunkName, { length }: Place, bytes: Uint8Array): boolean {
+    const isGood = bytes.length === length && isNameOf(name, bytes, this.#env.hasher);
+    if (isGood) this.#index.wasRead(name);
+    return isGood;
+  }
+
+  #lose(name: ChunkName, { pack, at }: Place, error: unknown): void {
+    const { logger, meter, disk } = this.#env;
+    // The chunk may have been copied to another pack during the read. In that case its new location stays valid.
+    this.#index.lose(name, pack, at);
+    this.#indexFiles.distrust(pack);
+    meter.count('chunks.damaged_parts');
+    const where = { file: `${disk.location}/${pack.file.path}`, offset: at, part: name };
+    logger.warn('a checkpoint chunk is damaged, and must be fetched again', { ...where, error });
+  }
+}
+
+function retryOnce(read: () => Uint8Array): Uint8Array {
+  try {
+    return read();
+  } catch {
+    return read();
+  }
+}
+
+/** Groups requests into runs that can be read together, in disk order. */
+function runsOf(wanted: readonly ChunkRequest[]): readonly (readonly ChunkRequest[])[] {
+  const inOrder = [...wanted].sort((a, b) => a.pack.number - b.pack.number || a.at - b.at);
+  const runs: ChunkRequest[][] = [];
+  let run: ChunkRequest[] = [];
+  let end = 0;
+  for (const one of inOrder) {
+    const [first] = run;
+    const together =
+      first !== undefined &&
+      first.pack === one.pack &&
+      one.at - end <= MAX_GAP &&
+      one.at + one.length - first.at <= MAX_RUN;
+    if (!together) {
+      run = [];
+      runs.push(run);
+      end = 0;
+    }
+    run.push(one);
+    end = Math.max(end, one.at + one.length);
+  }
+  return runs;
+}
+
+function endOf(run: readonly ChunkRequest[]): number {
+  return run.reduce((end, { at, length }) => Math.max(end, at + length), 0);
+}

@@ -1,0 +1,240 @@
+import { type ChunkName, type Disk, DiskError, type DiskFile, type SnapshotStore } from '@smalti/core';
+import { run } from '@smalti/core/steps';
+import { describe, expect, it } from 'vitest';
+import { ChunkIndex } from '../src/chunk-index.ts';
+import { PackFiles } from '../src/files/pack-files.ts';
+import { checkpoint, SMALL, World } from './world.ts';
+
+/** Wraps a disk, and overrides some methods of its pack files. */
+function withPacks(disk: Disk, change: (file: DiskFile) => Partial<DiskFile>): Disk {
+  const changed = (file: DiskFile): DiskFile => {
+    const own = change(file);
+    return new Proxy(file, {
+      get: (target, key) => {
+        if (key in own) return Reflect.get(own, key);
+        const value = Reflect.get(target, key, target);
+        return typeof value === 'function' ? value.bind(target) : value;
+      },
+    });
+  };
+  return new Proxy(disk, {
+    get: (target, key) => {
+      const value = Reflect.get(target, key, target);
+      if (typeof value !== 'function') return value;
+      if (key !== 'open') return value.bind(target);
+      return (path: string, mode: never, done: (error: never, file: DiskFile) => void) =>
+        target.open(path, mode, (error, file) =>
+          done(error as never, error === null && path.startsWith('pack') ? changed(file) : file),
+        );
+    },
+  });
+}
+
+/** A disk that counts reads of packs. */
+function counting(disk: Disk, reads: { count: number; bytes: number }): Disk {
+  return withPacks(disk, (file) => ({
+    readAt: (offset, length, done) => {
+      reads.count += 1;
+      reads.bytes += length;
+      file.readAt(offset, length, done);
+    },
+  }));
+}
+
+/** Requests all the chunks in one event loop turn. */
+function all(world: World, store: SnapshotStore, names: readonly ChunkName[]): (Uint8Array | null)[] {
+  return world.call<(Uint8Array | null)[]>((done) => {
+    const found: (Uint8Array | null)[] = [];
+    let left = names.length;
+    for (const [i, name] of names.entries()) {
+      store.get(name, (_, bytes) => {
+        found[i] = bytes;
+        left -= 1;
+        if (left === 0) done(null, found);
+      });
+    }
+  });
+}
+
+describe('chunks that are requested in one turn', () => {
+  it('are read together, in whatever order, and twice if they are asked for twice', () => {
+    const world = new World();
+    const reads = { count: 0, bytes: 0 };
+    const store = world.open({}, { disk: counting(world.node.ports.disk, reads) });
+    const { manifest, chunks } = checkpoint(1, 300);
+    world.keep(store, { manifest, chunks });
+    reads.count = 0;
+    const names = [...chunks.keys()].reverse();
+    expect(all(world, store, [...names, ...names])).toEqual(
+      [...names, ...names].map((name) => chunks.get(name)),
+    );
+    expect(reads.count).toBe(1);
+    const some = names.filter((_, i) => i % 9 === 0);
+    expect(all(world, store, some)).toEqual(some.map((name) => chunks.get(name)));
+    expect(reads.count).toBe(2);
+  });
+
+  it('are read within bounds, however many and however far apart they are', () => {
+    const world = new World();
+    const reads = { count: 0, bytes: 0 };
+    const store = world.open({}, { disk: counting(world.node.ports.disk, reads) });
+    const { manifest, chunks } = checkpoint(1, 12_000);
+    world.keep(store, { manifest, chunks });
+    const names = [...chunks.keys()];
+    const bytes = [...chunks.values()].reduce((sum, { length }) => sum + length, 0);
+    reads.count = 0;
+    expect(all(world, store, names).includes(null)).toBe(false);
+    expect(reads.count).toBeGreaterThan(1);
+    expect(reads.count).toBeLessThan(10);
+    const ends = [names[0], names.at(-2)] as ChunkName[];
+    reads.count = 0;
+    reads.bytes = 0;
+    expect(all(world, store, ends)).toEqual(ends.map((name) => chunks.get(name)));
+    expect(reads.count).toBe(2);
+    expect(reads.bytes).toBeLessThan(bytes / 100);
+  });
+
+  it('are verified separately, so a corrupt chunk does not affect the others', () => {
+    const world = new World();
+    const store = world.open();
+    const { manifest, chunks } = checkpoint(1, 100);
+    world.keep(store, { manifest, chunks });
+    const names = [...chunks.keys()];
+    const rotten = names[10] as ChunkName;
+    const pack = Buffer.from(world.node.disk.contents('pack-0000000001'));
+    world.node.disk.corrupt('pack-0000000001', pack.indexOf(chunks.get(rotten) as Uint8Array) + 9);
+    const found = all(world, store, names);
+    expect(names.filter((_, i) => found[i] === null)).toEqual([rotten]);
+    expect(names.filter((name) => !store.has(name))).toEqual([rotten]);
+  });
+
+  it('are read completely if their pack is removed meanwhile, and its file is closed afterwards', () => {
+    const world = new World();
+    const held: (() => void)[] = [];
+    let isSlow = false;
+    let closed = 0;
+    const disk = withPacks(world.node.ports.disk, (file) => ({
+      readAt: (offset, length, done) =>
+        file.readAt(offset, length, (error, bytes) => {
+          if (isSlow) held.push(() => done(error, bytes));
+          else done(error, bytes);
+        }),
+      close: (done) => {
+        closed += 1;
+        file.close(done);
+      },
+    }));
+    const store = world.open(SMALL, { disk });
+    const { manifest, chunks } = checkpoint(1);
+    world.keep(store, { manifest, chunks });
+    isSlow = true;
+    const found: (Uint8Array | null)[] = [];
+    for (const name of chunks.keys()) store.get(name, (_, bytes) => found.push(bytes));
+    world.call((done) => store.drop(manifest.anchor, done));
+    world.collect();
+    expect(world.node.disk.paths().filter((path) => path.startsWith('pack'))).toEqual([]);
+    expect([held.length, found.length, closed]).toEqual([1, 0, 0]);
+    for (const report of held) report();
+    world.sim.runSync(world.sim.now + 100);
+    expect(found).toEqual([...chunks.values()]);
+    expect(closed).toBe(1);
+  });
+
+  it('are kept if their read fails after compaction has copied them', () => {
+    const world = new World();
+    const failures: (() => void)[] = [];
+    let isFailing = false;
+    const disk = withPacks(world.node.ports.disk, (file) => ({
+      readAt: (offset, length, done) => {
+        if (isFailing) failures.push(() => done(new Error('the read has failed') as never, null as never));
+        else file.readAt(offset, length, done);
+      },
+    }));
+    const store = world.open(SMALL, { disk });
+    const [kept, dropped] = [checkpoint(1), checkpoint(2, 300)];
+    for (const each of [kept, dropped]) world.keep(store, each);
+    world.collect();
+    isFailing = true;
+    store.get(kept.manifest.root, () => {});
+    world.collect(1);
+    isFailing = false;
+    world.call((done) => store.drop(dropped.manifest.anchor, done));
+    world.collect();
+    expect([failures.length, world.node.disk.paths().includes('pack-0000000001')]).toEqual([1, false]);
+    for (const fail of failures) fail();
+    world.collect();
+    expect(world.missing(store, kept)).toEqual([]);
+  });
+
+  it('may be an empty list, as for a pack whose chunks were all lost before they were copied', () => {
+    const { sim, node } = new World();
+    const files = new PackFiles(node.ports as never, new ChunkIndex());
+    const reported: unknown[] = [];
+    run(files.read([]), (_, chunks) => reported.push(chunks));
+    expect(reported).toEqual([]);
+    sim.runSync(sim.now + 1);
+    expect(reported).toEqual([[]]);
+  });
+
+  it('are read one by one where they cannot be read together', () => {
+    const world = new World();
+    const store = world.open();
+    const { manifest, chunks } = checkpoint(1, 100);
+    world.keep(store, { manifest, chunks });
+    const names = [...chunks.keys()].slice(0, 10);
+    world.node.disk.fail({ kind: 'read', code: 'io' });
+    expect(all(world, store, names)).toEqual(names.map((name) => chunks.get(name)));
+  });
+});
+
+describe('getNow', () => {
+  it('exists only if the files of the disk have readNow, in a new and in a reopened store', () => {
+    for (const has of [true, false]) {
+      const world = new World();
+      const { disk } = world.node.ports;
+      const open = disk.open.bind(disk);
+      if (!has)
+        disk.open = (path, mode, done) =>
+          open(path, mode, (error, file) => done(error, file && Object.assign(file, { readNow: undefined })));
+      for (let start = 0; start < 2; start++) {
+        const store = world.open();
+        expect('getNow' in store).toBe(has);
+        world.call((done) => store.close(done));
+      }
+    }
+  });
+
+  it('finds a chunk at every step of its move to another pack', () => {
+    const world = new World();
+    const { disk } = world.node;
+    const store = world.open();
+    const [kept, dropped] = [checkpoint(1), checkpoint(2, 300)];
+    for (const each of [kept, dropped]) world.keep(store, each);
+    store.drop(dropped.manifest.anchor, () => {});
+    const unread: ChunkName[] = [];
+    while (world.sim.step()) unread.push(...[...kept.chunks.keys()].filter((name) => !store.getNow?.(name)));
+    expect([unread, disk.paths().includes('pack-0000000001')]).toEqual([[], false]);
+  });
+
+  it.each([
+    ['one I/O error', new DiskError('io', 'pack', 'failed'), 1, { isRead: true, has: true }],
+    ['two I/O errors', new DiskError('io', 'pack', 'failed'), 2, { isRead: false, has: false }],
+    ['a lack of resources', new DiskError('full', 'pack', 'no buffers'), 2, { isRead: false, has: true }],
+    ['a failed allocation', new RangeError('allocation failed'), 2, { isRead: false, has: true }],
+  ])('forgets a chunk only if the device fails twice: %s', (_, error, times, expected) => {
+    const world = new World();
+    let failures = 0;
+    const disk = withPacks(world.node.ports.disk, (file) => ({
+      readNow: (offset, length) => {
+        if (failures++ < times) throw error;
+        return file.readNow?.(offset, length) as Uint8Array;
+      },
+    }));
+    const store = world.open(SMALL, { disk });
+    const { manifest, chunks } = checkpoint(1);
+    world.keep(store, { manifest, chunks });
+    const isRead = store.getNow?.(manifest.root) !== null;
+    expect({ isRead, has: store.has(manifest.root) }).toEqual(expected);
+    expect(store.getNow?.(manifest.root)).toEqual(expected.has ? chunks.get(manifest.root) : null);
+  });
+});
