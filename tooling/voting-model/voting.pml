@@ -79,7 +79,7 @@ mtype = { leaderHasCommittedEntries, oneElectionPerTerm, commitsAgree, someNodeC
 /* isDoubtful */
 #define AWAITS_VOTERS(n) (!NO_AWAIT_VOTERS && IS_RESTORED(n) && (ALL_VOTERS(LAST(n)) & ~connected & ~(1 << n)))
 #define DOUBTFUL(n) (disk[n].doubt || AWAITS_VOTERS(n))
-/* neededBy */
+/* nodesAskedForVotes */
 #define NEEDED(n) (ALL_VOTERS(LAST(n)) \
   | (!NO_SOLE_VOTER && SIZE(VOTERS(LAST(n))) == 1 -> LEARNERS(LAST(n)) : 0) \
   | (!NO_WITNESS_VOTE && IS_RESTORED(n) -> knowers & connected : 0))

@@ -5,16 +5,27 @@ import { provideCron } from './jobs/schedule/with-cron.ts';
 export { planChange, planFiring, planStored, type StoredPlan } from './jobs/schedule/plans.ts';
 export {
   correctionText,
-  leavesDue,
+  isNextOccurrenceDue,
   missedText,
   overlapText,
   PILED_UP_RUNS,
   pileUpText,
 } from './jobs/schedule/schedule-warnings.ts';
 export { nextOccurrenceOf } from './jobs/schedule/stored-schedule-calls.ts';
-export { timingIn } from './jobs/schedule/timing.ts';
+export { parseTiming } from './jobs/schedule/timing.ts';
 
 /** Keeps schedules from loading the cron library on first use. Loading is real I/O, which a virtual clock would outrun. */
 export function preloadCron(): void {
   provideCron(cronCode);
 }
+
+// Former names, which earlier releases exported.
+
+export {
+  /** @deprecated Use `isNextOccurrenceDue`. */
+  isNextOccurrenceDue as leavesDue,
+} from './jobs/schedule/schedule-warnings.ts';
+export {
+  /** @deprecated Use `parseTiming`. */
+  parseTiming as timingIn,
+} from './jobs/schedule/timing.ts';

@@ -3,7 +3,7 @@ export { adaptMeter, adaptTracer } from './embedded/adapt-telemetry.ts';
 export type { MemberOptions, ServerOptions, TlsOptions } from './embedded/generated/options.ts';
 export { type Member, openMember } from './embedded/open-member.ts';
 export {
-  type HeldGroup,
+  type JoinedGroup,
   type LoggedServers,
   type OpenServers,
   openServers,
@@ -16,7 +16,7 @@ export type {
   MachineOpener,
   NodeMachine,
 } from './machine/node-machine.ts';
-export { type MetricWords, metricWords } from './metrics/metric-reference.ts';
+export { type MetricDescription, metricDescriptions } from './metrics/metric-reference.ts';
 export type {
   CheckpointStoreContext,
   LogStoreContext,
@@ -28,11 +28,7 @@ export type {
 } from './plugins/kinds.ts';
 export type { PluginStatus } from './plugins/node-plugins.ts';
 export { KvNode, type NodeEvents } from './runtime/kv-node.ts';
-export type {
-  NodeDeps,
-  /** @deprecated Use `NodeDeps`. */
-  NodeDeps as NodeParts,
-} from './runtime/node-deps.ts';
+export type { NodeDeps } from './runtime/node-deps.ts';
 export type { LoadProtocols, ProtocolDeps, ProtocolServer, Protocols } from './servers/protocols.ts';
 export type { KvGroup, KvHandle, KvService, KvTracer, NodeService } from './service/node-service.ts';
 export type { ServerLimits } from './settings/schema.ts';
@@ -45,3 +41,20 @@ export type {
   OpenTelemetryTracer,
 } from './telemetry/open-telemetry.ts';
 export { type IssueTicketOptions, issueTicket } from './tickets/issue-ticket.ts';
+
+// Former names, which earlier releases exported.
+
+export type {
+  /** @deprecated Use `JoinedGroup`. */
+  JoinedGroup as HeldGroup,
+} from './embedded/open-servers.ts';
+export {
+  /** @deprecated Use `MetricDescription`. */
+  type MetricDescription as MetricWords,
+  /** @deprecated Use `metricDescriptions`. */
+  metricDescriptions as metricWords,
+} from './metrics/metric-reference.ts';
+export type {
+  /** @deprecated Use `NodeDeps`. */
+  NodeDeps as NodeParts,
+} from './runtime/node-deps.ts';

@@ -91,10 +91,10 @@ export { nodeTrouble } from './service/kv-memory.ts';
 export {
   calendarTimeOf,
   checkedMachineOf,
+  type KvDemoMode,
   type KvGroup,
   type KvHandle,
   type KvOverview,
-  type KvRehearsal,
   type KvService,
   type NodeService,
   type ServerCounts,
@@ -151,7 +151,7 @@ export type {
   ArchiveReport,
   BackupReport,
   ClusterView,
-  Misfortune,
-  RehearsalView,
-  RehearsedNode,
+  DemoFault,
+  DemoNode,
+  DemoView,
 } from './view/view.ts';

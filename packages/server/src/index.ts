@@ -1,7 +1,7 @@
 export {
   adaptMeter,
   adaptTracer,
-  type HeldGroup,
+  type JoinedGroup,
   KvCapture,
   type KvGroup,
   type KvHandle,
@@ -24,3 +24,10 @@ export {
 } from '@smalti/node';
 export { protocols } from './protocols.ts';
 export { KvNode, openMember, openServers } from './served-node.ts';
+
+// Former names, which earlier releases exported.
+
+export type {
+  /** @deprecated Use `JoinedGroup`. */
+  JoinedGroup as HeldGroup,
+} from '@smalti/node';

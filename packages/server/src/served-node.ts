@@ -2,7 +2,7 @@
 import type { AnyStateMachine, Logger } from '@smalti/core';
 import {
   KvNode as BaseNode,
-  type HeldGroup,
+  type JoinedGroup,
   type KvMachine,
   type LoggedServers,
   type Member,
@@ -52,6 +52,6 @@ export function openMember(options: MemberOptions): Promise<Member> {
  *
  * @throws SmaltiError `ADDRESS_IN_USE`, `BAD_OPTION`. After an error, nothing is left open.
  */
-export function openServers(held: HeldGroup, options: LoggedServers): Promise<OpenServers> {
+export function openServers(held: JoinedGroup, options: LoggedServers): Promise<OpenServers> {
   return openServersWith(held, options, SERVED);
 }

@@ -1,11 +1,11 @@
 /** Checks the `smalti` commands that documents show in code blocks. */
-import type { CommandWords } from '@smalti/server/reference';
+import type { CommandDescription } from '@smalti/server/reference';
 
 const BLOCK = /^( *)```sh\n([\s\S]*?)^\1```/gm;
 const COMMAND = /^(?:npx )?(?:pnpm@10 -s )?smalti ([a-z]+(?:-[a-z]+)*)\b(.*)$/;
 
 /** Lists the commands and flags in a text that do not exist. */
-export function wrongCommands(text: string, known: readonly CommandWords[]): readonly string[] {
+export function wrongCommands(text: string, known: readonly CommandDescription[]): readonly string[] {
   return [...text.matchAll(BLOCK)].flatMap(([, , block = '']) =>
     block
       .replaceAll(/ *\\\n */g, ' ')
@@ -14,7 +14,7 @@ export function wrongCommands(text: string, known: readonly CommandWords[]): rea
   );
 }
 
-function problemsOf(line: string, known: readonly CommandWords[]): readonly string[] {
+function problemsOf(line: string, known: readonly CommandDescription[]): readonly string[] {
   const [, name, rest = ''] = COMMAND.exec(line) ?? [];
   if (name === undefined) return [];
   const command = known.find((each) => each.name === name);

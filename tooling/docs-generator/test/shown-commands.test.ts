@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readDocuments, repositoryRoot } from '@smalti/repo-checks';
-import { commandWords } from '@smalti/server/reference';
+import { commandDescriptions } from '@smalti/server/reference';
 import { expect, it } from 'vitest';
 import { wrongCommands } from '../src/shown-commands.ts';
 
-const known = commandWords();
+const known = commandDescriptions();
 
 it('documents show only commands and flags that exist', () => {
   const wrong = readDocuments(repositoryRoot).flatMap(({ path, text }) =>

@@ -1,4 +1,4 @@
-import type { Misfortune, RehearsalView, StartStage } from '@smalti/node/internal';
+import type { DemoFault, DemoView, StartStage } from '@smalti/node/internal';
 
 /** The messages that a node sends to its parent process over their IPC channel. */
 export type NodeMessage =
@@ -25,13 +25,13 @@ export type NodeMessage =
 
 /** A request from a user of the node's dashboard. */
 export type DemoRequest =
-  | { readonly type: 'strike'; readonly node: string; readonly misfortune: Misfortune }
+  | { readonly type: 'strike'; readonly node: string; readonly misfortune: DemoFault }
   /** Starts or stops the continuous demo writes. */
   | { readonly type: 'write'; readonly isWanted: boolean };
 
 /** The messages that `smalti start` sends to its nodes. */
 export type ParentMessage =
-  | { readonly type: 'rehearsal'; readonly view: RehearsalView }
+  | { readonly type: 'rehearsal'; readonly view: DemoView }
   /** The node blocks until a byte arrives on its standard input. This replaces SIGSTOP on Windows. */
   | { readonly type: 'pause' }
   /** Isolates the receiving node from its peers, or reconnects it. */

@@ -1,10 +1,10 @@
 import { readSync } from 'node:fs';
 import type { AnyStateMachine } from '@smalti/core';
 import {
+  type DemoFault,
+  type DemoView,
+  type KvDemoMode,
   type KvNode,
-  type KvRehearsal,
-  type Misfortune,
-  type RehearsalView,
   usesKeyspace,
 } from '@smalti/node/internal';
 import { type ParentMessage, sendToParent } from '../local-cluster/ipc-messages.ts';
@@ -14,8 +14,8 @@ import { DemoLoad } from './demo-load.ts';
  * Forwards demo requests from this node's dashboard to the parent process (`smalti start`), and carries out the parent's instructions on
  * this node.
  */
-export class DemoMode implements KvRehearsal {
-  view: RehearsalView | null = null;
+export class DemoMode implements KvDemoMode {
+  view: DemoView | null = null;
   readonly #node: KvNode<AnyStateMachine>;
   readonly #writes: DemoLoad | null;
 
@@ -37,7 +37,7 @@ export class DemoMode implements KvRehearsal {
     else if (message.type === 'write') this.#writes?.write(message.isWanted);
   }
 
-  strike(node: string, misfortune: Misfortune): void {
+  strike(node: string, misfortune: DemoFault): void {
     sendToParent({ type: 'strike', node, misfortune });
   }
 

@@ -118,7 +118,7 @@ function byFlag(options: Readonly<Record<string, unknown>>): Record<string, unkn
 }
 
 /** A command of `smalti`, as its help describes it. */
-export interface CommandWords {
+export interface CommandDescription {
   readonly name: string;
   /** The usage after `smalti`, such as `add [options] <node> [address]`. */
   readonly usage: string;
@@ -127,7 +127,7 @@ export interface CommandWords {
 }
 
 /** Returns the descriptions of all commands, taken from the real program. */
-export function commandWords(): readonly CommandWords[] {
+export function commandDescriptions(): readonly CommandDescription[] {
   const none = async (): Promise<void> => {};
   const program = build(
     [],

@@ -1,4 +1,4 @@
-import type { RehearsedNode } from '@smalti/node/internal';
+import type { DemoNode } from '@smalti/node/internal';
 import type { DemoRequest } from '../local-cluster/ipc-messages.ts';
 import type { ChildNode } from './child-node.ts';
 
@@ -30,7 +30,7 @@ export class FaultInjector {
   share(): void {
     const nodes = this.#deps.nodes();
     const states = nodes.map(
-      (node): RehearsedNode => ({ id: node.place.id, http: node.place.http, state: stateOf(node) }),
+      (node): DemoNode => ({ id: node.place.id, http: node.place.http, state: stateOf(node) }),
     );
     const view = { nodes: states, writes: this.#writes };
     // One node generates the demo writes. Choose that node again each time, because it must be able to reach its peers.
@@ -61,7 +61,7 @@ export class FaultInjector {
   }
 }
 
-function stateOf({ alive, paused, cutOff }: ChildNode): RehearsedNode['state'] {
+function stateOf({ alive, paused, cutOff }: ChildNode): DemoNode['state'] {
   if (!alive) return 'ended';
   if (paused) return 'paused';
   return cutOff ? 'cut-off' : 'runs';

@@ -14,7 +14,7 @@ import type { ServerOptions } from './generated/options.ts';
 import { optionSettings } from './member-options.ts';
 
 /** A group that a program has joined, and the machine that it joined with. */
-export interface HeldGroup {
+export interface JoinedGroup {
   readonly group: KvGroup;
   readonly machine: KvMachine;
 }
@@ -40,7 +40,7 @@ export interface OpenServers {
  * @throws SmaltiError `ADDRESS_IN_USE`, `BAD_OPTION`. Nothing is left open after a failure.
  */
 export async function openServers(
-  held: HeldGroup,
+  held: JoinedGroup,
   given: LoggedServers,
   deps: NodeDeps,
 ): Promise<OpenServers> {
@@ -77,7 +77,7 @@ class HeldService implements KvService {
   readonly #online: OnlineTracker;
   readonly #over = new AbortController();
 
-  constructor({ group, machine }: HeldGroup) {
+  constructor({ group, machine }: JoinedGroup) {
     this.group = group;
     this.machine = machine;
     this.#online = new OnlineTracker(group, () => {});

@@ -2,7 +2,7 @@ import { METRICS } from './all-metrics.ts';
 import { type Metric, prometheusName } from './metric.ts';
 
 /** A metric as the reference page describes it. */
-export interface MetricWords {
+export interface MetricDescription {
   /** The Prometheus name. */
   readonly name: string;
   readonly kind: Metric['kind'];
@@ -11,12 +11,12 @@ export interface MetricWords {
 }
 
 /** Returns the descriptions of all metrics, grouped by topic. */
-export function metricWords(): Readonly<Record<string, readonly MetricWords[]>> {
-  const words = Object.entries(METRICS).map(([title, metrics]) => [title, metrics.map(wordsOf)]);
-  return Object.fromEntries(words);
+export function metricDescriptions(): Readonly<Record<string, readonly MetricDescription[]>> {
+  const topics = Object.entries(METRICS).map(([title, metrics]) => [title, metrics.map(descriptionOf)]);
+  return Object.fromEntries(topics);
 }
 
-function wordsOf(metric: Metric): MetricWords {
+function descriptionOf(metric: Metric): MetricDescription {
   const labels = Object.entries(metric.labels ?? {}).map(([label, meaning]) => `\`${label}\`: ${meaning}.`);
   const buckets = metric.kind === 'histogram' ? [`Buckets: ${metric.bounds.join(', ')}.`] : [];
   return {

@@ -31,7 +31,7 @@ import { serveSchedules } from '../schedules/schedule-service.ts';
 import { NodeServers } from '../servers/node-servers.ts';
 import { loadScriptEngine } from '../servers/protocols.ts';
 import { CommandTimes } from '../service/command-times.ts';
-import type { KvRehearsal, KvService, KvTracer, KvTraffic, NodeService } from '../service/node-service.ts';
+import type { KvDemoMode, KvService, KvTracer, KvTraffic, NodeService } from '../service/node-service.ts';
 import { VERSION } from '../service/version.ts';
 import { serviceSettings } from '../settings/node-settings.ts';
 import { settingName } from '../settings/schema.ts';
@@ -104,7 +104,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   metrics: NodeMetrics = NO_METRICS as NodeMetrics;
   /** The clock and the randomness that the node runs on. */
   readonly ports: Pick<Platform, 'clock' | 'random'>;
-  rehearsal: KvRehearsal | null = null;
+  rehearsal: KvDemoMode | null = null;
   tracer: KvTracer | null = null;
   audit: AuditLog | null = null;
   archive: NodeArchive | null = null;

@@ -1,6 +1,6 @@
 import {
   correctionText,
-  leavesDue,
+  isNextOccurrenceDue,
   missedText,
   overlapText,
   PILED_UP_RUNS,
@@ -224,7 +224,7 @@ export class ScheduleService {
   ): void {
     const key = `${schedule.name.length}:${schedule.name}${schedule.id}`;
     const wasBehind = this.#behind.delete(key);
-    const isBehind = leavesDue(plan, now);
+    const isBehind = isNextOccurrenceDue(plan, now);
     if (isBehind) this.#behind.add(key);
     if (missed > 0) this.#warn('missed', `${whereOf(schedule)}: ${missedText(plan, missed)}`);
     if (overlapped > 0) this.#warn('overlap', `${whereOf(schedule)}: ${overlapText(plan.overlap)}`);

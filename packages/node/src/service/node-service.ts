@@ -13,7 +13,7 @@ import type { Group, GroupHandle } from '@smalti/raft';
 import type { AuditEntry, AuditOrder } from '../audit/audit-entry.ts';
 import { type GroupOf, isKeyspace } from '../machine/node-machine.ts';
 import type { PluginStatus } from '../plugins/node-plugins.ts';
-import type { DiskUse, Misfortune, RehearsalView } from '../view/view.ts';
+import type { DemoFault, DemoView, DiskUse } from '../view/view.ts';
 import type { ArchiveStatus } from './archive-status.ts';
 import type { CommandTimes } from './command-times.ts';
 import type { KvCheckpoints } from './kv-checkpoints.ts';
@@ -103,7 +103,7 @@ export interface NodeService<Machine = AnyStateMachine> {
   /** Null or absent if tracing is off. */
   readonly tracer?: KvTracer | null;
   /** Null or absent unless `smalti start` runs this node. */
-  readonly rehearsal?: KvRehearsal | null;
+  readonly rehearsal?: KvDemoMode | null;
 }
 
 /** The backups of other clusters in a node's archive. */
@@ -133,11 +133,11 @@ export interface KvOverview {
 }
 
 /** Injects faults into the nodes of `smalti start`, to demonstrate how the others react. */
-export interface KvRehearsal {
+export interface KvDemoMode {
   /** The demo nodes and their injected faults; null until they are known. */
-  readonly view: RehearsalView | null;
+  readonly view: DemoView | null;
   /** Injects the fault. `view` shows when it has taken effect. */
-  strike(node: string, misfortune: Misfortune): void;
+  strike(node: string, misfortune: DemoFault): void;
   /** Starts or stops the continuous demo writes. */
   write(isWanted: boolean): void;
 }

@@ -22,7 +22,7 @@ export interface ClusterView {
   /** Null or absent if no node is known to have an archive. */
   readonly backups?: BackupReport | null;
   /** Null unless `smalti start` runs this node. */
-  readonly rehearsal: RehearsalView | null;
+  readonly rehearsal: DemoView | null;
 }
 
 /** The state of a cluster's backups to its archive. Its texts may come from the object store. */
@@ -166,20 +166,20 @@ export interface EventReport {
 }
 
 /** The nodes that `smalti start` runs, and the faults injected into them. */
-export interface RehearsalView {
-  readonly nodes: readonly RehearsedNode[];
+export interface DemoView {
+  readonly nodes: readonly DemoNode[];
   /** True while the demo generates continuous writes. */
   readonly writes: boolean;
 }
 
-export interface RehearsedNode {
+export interface DemoNode {
   readonly id: string;
   readonly http: string;
   readonly state: 'runs' | 'paused' | 'cut-off' | 'ended';
 }
 
 /** A fault that can be injected into a node of `smalti start`; `heal` undoes all of them. */
-export type Misfortune = 'kill' | 'pause' | 'cut-off' | 'heal';
+export type DemoFault = 'kill' | 'pause' | 'cut-off' | 'heal';
 
 /** A page of the keys with a prefix. Texts from the database are latin1 strings, with one character per byte. */
 export interface KeyPage {
@@ -222,3 +222,14 @@ export interface EntryView {
   /** The score as text, because JSON has no infinity. */
   readonly score: string | null;
 }
+
+// Former names, which earlier releases exported.
+
+export type {
+  /** @deprecated Use `DemoFault`. */
+  DemoFault as Misfortune,
+  /** @deprecated Use `DemoNode`. */
+  DemoNode as RehearsedNode,
+  /** @deprecated Use `DemoView`. */
+  DemoView as RehearsalView,
+};

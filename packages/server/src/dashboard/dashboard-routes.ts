@@ -1,13 +1,13 @@
 import { isKeyType } from '@smalti/keyspace';
 import {
   type Access,
-  type KvRehearsal,
+  type KvDemoMode,
   type KvService,
   type NodeService,
   timeOf,
   usesKeyspace,
 } from '@smalti/node/internal';
-import type { Misfortune } from '@smalti/node/view';
+import type { DemoFault } from '@smalti/node/view';
 import { type Context, Hono } from 'hono';
 import { checkToken } from '../http-requests/admin-token.ts';
 import { guardListings, sameOriginOnly } from '../http-requests/cross-origin.ts';
@@ -21,7 +21,7 @@ import { keyContent } from './key-content.ts';
 import { keyPage } from './key-pages.ts';
 import { sendFile } from './static-files.ts';
 
-const FAULTS: readonly string[] = ['kill', 'pause', 'cut-off', 'heal'] satisfies Misfortune[];
+const FAULTS: readonly string[] = ['kill', 'pause', 'cut-off', 'heal'] satisfies DemoFault[];
 
 /** The routes of the dashboard: the page at `/`, and its files and API under `/page/`. */
 export function dashboardRoutes(service: NodeService, access: Access, token: string | null): Hono<HttpEnv> {
@@ -52,8 +52,8 @@ export function dashboardRoutes(service: NodeService, access: Access, token: str
     const demo = demoOf(context, service, token);
     const { node, fault } = context.req.param();
     if (!FAULTS.includes(fault)) throw noSuchPath();
-    refuseLast(demo, node, fault as Misfortune);
-    return answerFirst(context, () => demo.strike(node, fault as Misfortune));
+    refuseLast(demo, node, fault as DemoFault);
+    return answerFirst(context, () => demo.strike(node, fault as DemoFault));
   });
 
   app.post('/page/writes/:wanted', (context) => {
@@ -101,7 +101,7 @@ function json(context: Context<HttpEnv>, text: string): Response {
   return context.body(text);
 }
 
-function demoOf(context: Context<HttpEnv>, service: NodeService, token: string | null): KvRehearsal {
+function demoOf(context: Context<HttpEnv>, service: NodeService, token: string | null): KvDemoMode {
   checkToken(context, token);
   const { rehearsal: demo = null } = service;
   if (demo !== null && demo.view !== null) return demo;
@@ -110,7 +110,7 @@ function demoOf(context: Context<HttpEnv>, service: NodeService, token: string |
 }
 
 /** Refuses to stop the last running node, because no dashboard would be left to heal the others. */
-function refuseLast(demo: KvRehearsal, node: string, fault: Misfortune): void {
+function refuseLast(demo: KvDemoMode, node: string, fault: DemoFault): void {
   const nodes = demo.view?.nodes ?? [];
   if (!nodes.some(({ id }) => id === node)) {
     throw new HttpError(404, 'NOT_FOUND', `smalti start is not running a node ${node}`, 'not-applied');

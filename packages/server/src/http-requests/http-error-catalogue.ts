@@ -1,13 +1,13 @@
 import type { HttpErrorCode } from './http-error.ts';
 
 /** The meaning of an HTTP error code, and what to do about it. */
-export interface HttpErrorWords {
+export interface HttpErrorDescription {
   readonly meaning: string;
   readonly advice: string;
 }
 
 /** The error codes that only the HTTP API uses. The others are in `ERROR_CATALOGUE` of `@smalti/core/errors`. */
-export const HTTP_ERROR_CATALOGUE: Readonly<Record<HttpErrorCode, HttpErrorWords>> = {
+export const HTTP_ERROR_CATALOGUE: Readonly<Record<HttpErrorCode, HttpErrorDescription>> = {
   KEY_NOT_FOUND: { meaning: 'The key does not exist.', advice: '' },
   WRONG_TYPE: {
     meaning: 'The key holds a collection, not a single value.',

@@ -1,5 +1,5 @@
 import { BACKUPS_FAIL } from '@smalti/node/internal';
-import type { BackupReport, ClusterView, MemberView, NodeReport, RehearsedNode } from '@smalti/node/view';
+import type { BackupReport, ClusterView, DemoNode, MemberView, NodeReport } from '@smalti/node/view';
 import { describe, expect, it } from 'vitest';
 import {
   draftOf,
@@ -52,7 +52,7 @@ const viewOf = (members: readonly MemberView[], more: Partial<ClusterView> = {})
 const backupsIn = (state: BackupReport['state'], ...warnings: string[]) => ({
   backups: { state, location: 's3://b', ageMs: null, reason: null, warnings },
 });
-const rehearsalOf = (...states: RehearsedNode['state'][]) => ({
+const rehearsalOf = (...states: DemoNode['state'][]) => ({
   writes: false,
   nodes: states.map((state, at) => ({ id: `n${at + 1}`, http: `127.0.0.1:800${at + 1}`, state })),
 });

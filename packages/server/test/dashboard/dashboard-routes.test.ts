@@ -1,6 +1,6 @@
 import { request } from 'node:http';
 import { silentLogger } from '@smalti/core';
-import { broadcastEvents, ClusterOverview, type Misfortune, type RehearsalView } from '@smalti/node/internal';
+import { broadcastEvents, ClusterOverview, type DemoFault, type DemoView } from '@smalti/node/internal';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { HttpServer } from '../../src/http/http-server.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
@@ -158,8 +158,8 @@ describe('the cluster view', () => {
 });
 
 describe('demo faults', () => {
-  const struck: (readonly [string, Misfortune] | boolean)[] = [];
-  const view: RehearsalView = {
+  const struck: (readonly [string, DemoFault] | boolean)[] = [];
+  const view: DemoView = {
     writes: false,
     nodes: [
       { id: 'n1', http: '127.0.0.1:8001', state: 'runs' },
@@ -170,7 +170,7 @@ describe('demo faults', () => {
 
   beforeEach(() => {
     struck.length = 0;
-    const strike = (node: string, misfortune: Misfortune) => void struck.push([node, misfortune]);
+    const strike = (node: string, misfortune: DemoFault) => void struck.push([node, misfortune]);
     service.rehearsal = { view, strike, write: (isWanted) => void struck.push(isWanted) };
   });
 

@@ -1,5 +1,5 @@
 // Generated from ../../proto by 'pnpm generate'. Do not edit.
-import { fromHex, toHex, type Index, type MemberKey, type ChunkName, type Term } from '@smalti/core';
+import { fromHex, toHex, type ChunkName, type Index, type MemberKey, type Term } from '@smalti/core';
 import type { Writer } from 'protobufjs';
 import { smalti } from './messages.js';
 

@@ -1,14 +1,18 @@
-import { type CommandWords, commandWords, redisCommandWords } from '@smalti/server/reference';
+import {
+  type CommandDescription,
+  commandDescriptions,
+  redisCommandDescriptions,
+} from '@smalti/server/reference';
 import { code, table, withoutTags } from '../markdown.ts';
 
-type Flag = CommandWords['flags'][number];
+type Flag = CommandDescription['flags'][number];
 
 /** The flags of this command are exactly those that all commands that query nodes have in common. */
 const ASKING = 'status';
 
 /** Lists each `smalti` command with its flags. The shared flags are listed only once, under {@link ASKING}. */
 export function commandLine(): string {
-  const commands = commandWords();
+  const commands = commandDescriptions();
   const common = commands.find(({ name }) => name === ASKING)?.flags ?? [];
   const isCommon = ({ flag, text }: Flag): boolean =>
     common.some((each) => each.flag === flag && each.text === text);
@@ -45,7 +49,7 @@ const GROUPS: Readonly<Record<string, string>> = {
 
 /** Lists the Redis commands by category. */
 export function redisCommands(): string {
-  const commands = redisCommandWords();
+  const commands = redisCommandDescriptions();
   const unknown = commands.find(({ group }) => GROUPS[group] === undefined);
   if (unknown !== undefined)
     throw new Error(

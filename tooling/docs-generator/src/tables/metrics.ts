@@ -1,4 +1,4 @@
-import { metricWords } from '@smalti/server/reference';
+import { metricDescriptions } from '@smalti/server/reference';
 import { parse } from 'yaml';
 import { code, table } from '../markdown.ts';
 import { readSource } from '../read-source.ts';
@@ -20,7 +20,7 @@ export function alerts(): string {
 }
 
 export function metrics(): string {
-  return Object.entries(metricWords())
+  return Object.entries(metricDescriptions())
     .map(([title, words]) => {
       const rows = words.map(({ name, kind, text }) => [code(name), kind, text]);
       return `### ${title}\n\n${table(['metric', 'kind', 'description'], rows)}`;

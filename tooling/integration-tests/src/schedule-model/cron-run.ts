@@ -1,5 +1,5 @@
 import { deepEqual, equal, ok } from 'node:assert';
-import { planChange, planFiring, planStored, timingIn } from '@smalti/collections/cron';
+import { parseTiming, planChange, planFiring, planStored } from '@smalti/collections/cron';
 import {
   decodeTakenJobs,
   demandsOf,
@@ -177,7 +177,7 @@ export class CronRun {
 
   #declaration(timing: { spec: string; skipAfterMs: number | null }): KvCommand {
     const [record, { leadMs }, now] = [this.#recordOf(''), this.#machine, this.#now];
-    const { calendar } = timingIn('', timing.spec);
+    const { calendar } = parseTiming('', timing.spec);
     const correction = correctionOf(record, leadMs, this.#time);
     const first = {
       op: 'calendardeclare',
@@ -197,7 +197,7 @@ export class CronRun {
     if (record?.next == null) return this.#declaration(this.#drawSpec());
     if (correctionOf(record, leadMs, this.#time).isDue)
       return this.#declaration({ spec: record.spec, skipAfterMs: record.skipAfterMs });
-    const timing = timingIn('', record.spec);
+    const timing = parseTiming('', record.spec);
     const plan = planFiring(timing, record, record.next, this.#now);
     const name = QUEUES[''] as string;
     return {
@@ -240,7 +240,7 @@ export class CronRun {
   #apply(command: KvCommand): void {
     const before = new Map(IDS.map((id) => [id, this.#recordOf(id)]));
     const memory = this.#machine.memory;
-    const result = jsonIn<ScheduleView | (Fired | null)[]>(this.#execute(command));
+    const result = parseJsonResult<ScheduleView | (Fired | null)[]>(this.#execute(command));
     // The estimate of the state's memory jumps when a small collection outgrows its packed form.
     ok(
       this.#machine.memory - memory <= (demandsOf(command).reserve?.bytes ?? 0) + 10_000,
@@ -303,7 +303,9 @@ export class CronRun {
       after: '',
       count: 1_000,
     });
-    const { jobs } = jsonIn<JobPage>(result.kind === 'results' ? (result.results[0] as KvResult) : result);
+    const { jobs } = parseJsonResult<JobPage>(
+      result.kind === 'results' ? (result.results[0] as KvResult) : result,
+    );
     const waiting = jobs.filter(({ key }) => key === (id || 'schedule')).map((job) => job.id);
     const added = waiting.find((jobId) => !this.#runs.has(jobId));
     if (at !== null) this.#runs.set(added ?? 'lost', { schedule: id, at, hasStarted: false, token: 0 });
@@ -348,16 +350,17 @@ export class CronRun {
 
   #recordOf(id: string): AnyRecord | null {
     const name = QUEUES[id] as string;
-    if (id === '') return jsonIn<QueueView>(this.#machine.query({ op: 'queuestats', name })).schedule;
+    if (id === '')
+      return parseJsonResult<QueueView>(this.#machine.query({ op: 'queuestats', name })).schedule;
     const result = this.#machine.query({ op: 'storedschedules', name, from: id, count: 1 });
-    const [found] = jsonIn<StoredSchedulePage>(
+    const [found] = parseJsonResult<StoredSchedulePage>(
       result.kind === 'results' ? (result.results[0] as KvResult) : result,
     ).schedules;
     return found?.id === id ? found : null;
   }
 }
 
-function jsonIn<T>(result: KvResult): T {
+function parseJsonResult<T>(result: KvResult): T {
   ok(result.kind === 'value', JSON.stringify(result));
   return JSON.parse(result.value ?? 'null');
 }

@@ -11,7 +11,7 @@ import {
   type StoredScheduleRecord,
 } from '@smalti/keyspace/wire';
 import type { Calendar } from './calendar.ts';
-import { type Timing, timingIn } from './timing.ts';
+import { parseTiming, type Timing } from './timing.ts';
 
 /* The occurrences that a process or the leader proposes to the group. Times are calendar time, unless a comment says otherwise. */
 
@@ -110,7 +110,7 @@ export function planStored(
   leadMs: number,
   time: number,
 ): StoredPlan {
-  const timing = timingIn(where, record.spec);
+  const timing = parseTiming(where, record.spec);
   const { calendar, spec } = timing;
   const { next, createdAt, changedAt } = record;
   const now = time - leadMs;

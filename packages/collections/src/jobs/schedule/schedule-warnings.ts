@@ -35,7 +35,7 @@ export function overlapText(overlap: Spec['overlap']): string {
  * Returns true if the occurrence after a firing is due already. The schedule then enqueues its runs at once, so this firing and the next
  * find a pile although the workers are fine. `now` is calendar time.
  */
-export function leavesDue({ next }: FiringPlan, now: number): boolean {
+export function isNextOccurrenceDue({ next }: FiringPlan, now: number): boolean {
   return next !== null && next[0] <= now;
 }
 
@@ -115,7 +115,7 @@ export class ScheduleWarnings {
     const expected = record?.last === plan.at ? Number(isLate) + (plan.missed?.[2] ?? 0) : 0;
     const missed = isReported ? (fired?.missed ?? 0) : expected;
     if (missed > 0) this.#warn(missedText(plan, missed));
-    const isBehind = leavesDue(plan, time - leadMs);
+    const isBehind = isNextOccurrenceDue(plan, time - leadMs);
     const isCatchingUp = isBehind || this.#wasBehind;
     this.#wasBehind = isBehind;
     if (fired !== undefined) this.#fired(isCatchingUp ? { ...fired, unfinished: 0 } : fired, time);

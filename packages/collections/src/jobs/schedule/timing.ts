@@ -61,7 +61,7 @@ export function timingOf(where: string, expression: string, options: TimingOptio
 }
 
 /** Reads a stored text, which any client may have written. @throws SmaltiError `BAD_OPTION` */
-export function timingIn(where: string, text: string): Timing {
+export function parseTiming(where: string, text: string): Timing {
   const known = timings.get(text);
   if (known !== undefined) return known;
   const spec = { ...(storedJson(text) as Spec) };

@@ -1,4 +1,4 @@
-import type { ClusterView, MemberView, Misfortune } from '@smalti/node/view';
+import type { ClusterView, DemoFault, MemberView } from '@smalti/node/view';
 import { openDialog, type Question } from './confirm-dialog.ts';
 import type { Condition } from './health.ts';
 import { type Asked, ask } from './requests.ts';
@@ -14,7 +14,7 @@ const CHANGE_MS = 12_000;
 /** The node ends a checkpoint request that makes no progress, so the browser's own timeout is only a last resort. */
 const CHECKPOINT_MS = 3_600_000;
 
-const FAULTS: readonly (readonly [fault: Misfortune, label: string, text: string])[] = [
+const FAULTS: readonly (readonly [fault: DemoFault, label: string, text: string])[] = [
   [
     'kill',
     'Kill',
@@ -62,14 +62,14 @@ function asks(label: string, asked: Question): Action {
   return { label, act: () => openDialog(asked) };
 }
 
-function injectFault(id: string, fault: Misfortune): Promise<unknown> {
+function injectFault(id: string, fault: DemoFault): Promise<unknown> {
   return ask(`page/nodes/${encodeURIComponent(id)}/${fault}`, { method: 'POST' });
 }
 
 function faultQuestion(
   view: ClusterView,
   id: string,
-  fault: Misfortune,
+  fault: DemoFault,
   label: string,
   text: string,
   left: () => void,

@@ -1,4 +1,4 @@
-import type { BackupReport, ClusterView, MemberView, RehearsedNode } from '@smalti/node/view';
+import type { BackupReport, ClusterView, DemoNode, MemberView } from '@smalti/node/view';
 import { count, duration, list } from './format.ts';
 
 /** The state of one node, as the dashboard labels it. */
@@ -21,7 +21,7 @@ export interface Summary {
   readonly more: string;
 }
 
-const STRUCK: Readonly<Record<RehearsedNode['state'], Condition | null>> = {
+const STRUCK: Readonly<Record<DemoNode['state'], Condition | null>> = {
   runs: null,
   ended: 'killed',
   paused: 'paused',

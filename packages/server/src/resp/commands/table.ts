@@ -63,7 +63,7 @@ export const TABLE: ReadonlyMap<string, RespCommand> = new Map(
 );
 
 /** A Redis command, as the reference describes it. */
-export interface RedisCommandWords {
+export interface RedisCommandDescription {
   readonly name: string;
   readonly group: string;
   readonly summary: string;
@@ -76,7 +76,7 @@ export interface RedisCommandWords {
 }
 
 /** Returns all commands of the dispatch table. */
-export function redisCommandWords(): readonly RedisCommandWords[] {
+export function redisCommandDescriptions(): readonly RedisCommandDescription[] {
   return [...TABLE.values()].map(({ name, group, summary, differs = null, since = 1, inTransaction }) => ({
     name,
     group,
