@@ -9,6 +9,7 @@ import {
   checkFileCycles,
   checkZones,
 } from './imports.ts';
+import { checkFolderCycles, checkFolderSizes, checkLayers } from './layout.ts';
 import { checkManifests } from './manifests.ts';
 import { checkPorts } from './ports.ts';
 import type { Repository, Violation } from './repository.ts';
@@ -25,6 +26,9 @@ export const checks: Readonly<Record<string, Check>> = {
   'libraries that are imported are declared': checkDeclared,
   'dependencies form no cycle': checkCycles,
   'files import each other without cycles': (repository) => checkFileCycles(repository),
+  'folders import only the layers below them': checkLayers,
+  'folders import each other without cycles': checkFolderCycles,
+  'folders are small enough to survey': checkFolderSizes,
   'time, randomness and timers come through ports': (repository) => checkPorts(repository),
   'manifests are alike': checkManifests,
   'sources state the version of their package': checkVersions,

@@ -92,10 +92,8 @@ export function checkFileCycles(
       .filter(({ path }) => /^[^/]+\/[^/]+\/src\//.test(path))
       .map((file) => {
         const countsTypes = folders.some((folder) => file.path.startsWith(`${folder}/`));
-        const own = parse(file).imports.filter(
-          ({ name, isOfTypes }) => isRelative(name) && (countsTypes || !isOfTypes),
-        );
-        return [file.path, own.map(({ name }) => resolve(file, name))];
+        const own = ownImportsOf(file).filter(({ isOfTypes }) => countsTypes || !isOfTypes);
+        return [file.path, own.map(({ target }) => target)];
       }),
   );
   return cyclesIn(graph).map((cycle) => ({
@@ -104,8 +102,15 @@ export function checkFileCycles(
   }));
 }
 
+/** Returns the relative imports of a file, each with the path that it leads to. */
+export function ownImportsOf(file: SourceFile): (Import & { readonly target: string })[] {
+  return parse(file)
+    .imports.filter(({ name }) => isRelative(name))
+    .map((imported) => ({ ...imported, target: resolve(file, imported.name) }));
+}
+
 /** Returns each cycle as its members in order, with the first repeated at the end. */
-function cyclesIn(graph: ReadonlyMap<string, readonly string[]>): (readonly string[])[] {
+export function cyclesIn(graph: ReadonlyMap<string, readonly string[]>): (readonly string[])[] {
   const cycles: (readonly string[])[] = [];
   const finished = new Set<string>();
   const visit = (name: string, path: readonly string[]): void => {

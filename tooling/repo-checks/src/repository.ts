@@ -1,5 +1,5 @@
 /** The input of the checks: manifests and source files, read once. Tests build their own. */
-import { globSync, readFileSync } from 'node:fs';
+import { existsSync, globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 export interface Manifest {
@@ -19,6 +19,8 @@ export interface Package {
   /** Relative to the root, with forward slashes: `packages/core`. */
   readonly folder: string;
   readonly manifest: Manifest;
+  /** The text of the package's README.md, if it has one. */
+  readonly readme?: string | undefined;
 }
 
 export interface SourceFile {
@@ -57,10 +59,12 @@ export function readRepository(root: string = repositoryRoot): Repository {
   const packages = globSync('{packages,apps,tooling}/*/package.json', { cwd: root })
     .map((path) => toSlashes(path))
     .sort()
-    .map((path) => ({
-      folder: path.slice(0, -'/package.json'.length),
-      manifest: readManifest(root, path),
-    }));
+    .map((path) => {
+      const folder = path.slice(0, -'/package.json'.length);
+      const readmePath = join(root, folder, 'README.md');
+      const readme = existsSync(readmePath) ? readFileSync(readmePath, 'utf8') : undefined;
+      return { folder, manifest: readManifest(root, path), readme };
+    });
   const files = packages
     .flatMap(({ folder }) => sourcePaths(root, folder))
     .map((path) => ({ path, text: readFileSync(join(root, path), 'utf8') }));

@@ -44,14 +44,6 @@ export const zones: readonly Zone[] = [
   { folder: 'packages/platform-node/src', portsOnly: false, mayImport: [core, anyLibrary, node] },
   // Code that iterates over a snapshot uses the host's clock to decide when to yield. `apply` never calls that code.
   { folder: `${keyspace}/storage/inspect`, portsOnly: false, mayImport: [core, `${keyspace}/storage`] },
-  // The four layers of the keyspace, from the bottom up.
-  { folder: `${keyspace}/storage`, portsOnly: true, mayImport: [core, `${keyspace}/storage/inspect`] },
-  { folder: `${keyspace}/operation`, portsOnly: true, mayImport: [core, `${keyspace}/storage`] },
-  {
-    folder: `${keyspace}/types`,
-    portsOnly: true,
-    mayImport: [core, `${keyspace}/storage`, `${keyspace}/operation`],
-  },
   { folder: keyspace, portsOnly: true, mayImport: [core, keyspace] },
   { folder: 'packages/machine/src', portsOnly: true, mayImport: [core, '@smalti/keyspace'] },
   { folder: 'packages/collections/src', portsOnly: true, mayImport: [core, '@smalti/keyspace', anyLibrary] },
@@ -137,14 +129,27 @@ export const zones: readonly Zone[] = [
   { folder: 'apps/*/src', portsOnly: false, mayImport: ['@smalti/*', anyLibrary, node] },
 ];
 
+const layeredAtEveryDepth = ['collections', 'node', 'server', 'cli', 'backup'].map(
+  (name) => `packages/${name}`,
+);
+
+/** The rules for the folders in `src` of the large packages. */
+export const layout = {
+  /** The packages whose README has a table of layers. */
+  layered: [...layeredAtEveryDepth, 'packages/core', 'packages/keyspace'],
+  /** The packages in which subfolders have no cycles either. */
+  withoutFolderCycles: layeredAtEveryDepth,
+  /** The packages in which a folder has at most `maxFiles` files. */
+  limited: [...layeredAtEveryDepth, 'packages/core', 'packages/raft'],
+  maxFiles: 25,
+  /** The folders that may be larger, because their files are siblings of one kind. */
+  ofSiblings: ['packages/server/src/resp/commands'],
+};
+
 /** Folders in which even type-only imports must not form a cycle. Cycles of run-time imports are forbidden everywhere. */
 export const withoutCycles: readonly string[] = [
   'packages/raft/src',
-  'packages/node/src',
-  'packages/cli/src',
-  'packages/server/src/http',
-  'packages/server/src/dashboard',
-  'packages/server/src/sockets',
+  ...layeredAtEveryDepth.map((folder) => `${folder}/src`),
   'packages/smalti/src',
 ];
 

@@ -186,7 +186,7 @@ describe('style', () => {
   it.each(['logStore.ts', 'LogStore.ts', 'log_store.ts', 'logStore/file.ts', 'log.store.ts'])(
     'refuses the name %s',
     (name) => {
-      const path = `packages/core/src/${name}`;
+      const path = `packages/wire/src/${name}`;
       expect(found(sampleRepo({ [path]: '' }))).toEqual([expect.stringContaining(`${names} | ${path}`)]);
     },
   );

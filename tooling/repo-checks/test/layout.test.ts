@@ -1,0 +1,74 @@
+import { expect, it } from 'vitest';
+import { checkFolderCycles, checkFolderSizes, checkLayers } from '../src/layout.ts';
+import { format, type Repository } from '../src/repository.ts';
+
+const README = `# @smalti/cli
+
+| command | \`help/\` |
+| --- | --- |
+
+## Source layout
+
+Each folder imports only those below it.
+
+| folder | contents |
+| --- | --- |
+| \`program/\` | the table of commands; see also \`flags/\` |
+| \`start/\`, \`backup/\` | commands |
+| \`flags/\` | parsing |
+`;
+
+function found(changed: Record<string, string>, readme = README): string[] {
+  const files = {
+    'index.ts': `export { run } from './program/run.ts';`,
+    'program/run.ts': `import '../start/start.ts'; import '../flags/parse.ts';`,
+    'start/start.ts': `import './nodes/spawn.ts';`,
+    'start/nodes/spawn.ts': `import '../../flags/parse.ts';`,
+    'backup/backup.ts': '',
+    'flags/parse.ts': '',
+    ...changed,
+  };
+  const repository: Repository = {
+    root: { name: 'root' },
+    catalogs: new Map(),
+    packages: [{ folder: 'packages/cli', manifest: { name: '@smalti/cli' }, readme }],
+    files: Object.entries(files).map(([path, text]) => ({ path: `packages/cli/src/${path}`, text })),
+  };
+  return [checkLayers, checkFolderCycles, checkFolderSizes].flatMap((check) => check(repository)).map(format);
+}
+
+it('accepts imports that point downwards, with either line ending', () => {
+  expect(found({})).toEqual([]);
+  expect(found({}, README.replaceAll('\n', '\r\n'))).toEqual([]);
+});
+
+it.each([
+  ['a higher row', 'flags/parse.ts', '../backup/backup.ts'],
+  ['the same row', 'backup/backup.ts', '../start/start.ts'],
+  ['an entry point', 'backup/backup.ts', '../index.ts'],
+])('refuses the import of a type from %s', (_, path, target) => {
+  expect(found({ [path]: `import type { T } from '${target}';` })).toEqual([
+    expect.stringMatching(`^packages/cli/src/${path}:1: .* may import only the folders below it`),
+  ]);
+});
+
+it('refuses a cycle between a folder and its subfolder', () => {
+  const cyclic = { 'start/types.ts': '', 'start/nodes/spawn.ts': `import type { T } from '../types.ts';` };
+  expect(found(cyclic)).toEqual([
+    expect.stringContaining('cycle: src/start -> src/start/nodes -> src/start'),
+  ]);
+});
+
+it('demands that the table names exactly the folders', () => {
+  expect(found({}, README.replace('`backup/`', '`restore/`'))).toEqual([
+    expect.stringContaining('lacks the folder backup/'),
+    expect.stringContaining('names restore/, which does not exist'),
+  ]);
+});
+
+it('allows 25 files in a folder', () => {
+  const more = (count: number) =>
+    Object.fromEntries(Array.from({ length: count }, (_, i) => [`flags/flag-${i}.ts`, '']));
+  expect(found(more(24))).toEqual([]);
+  expect(found(more(25))).toEqual([expect.stringContaining('packages/cli/src/flags: has 26 files')]);
+});
