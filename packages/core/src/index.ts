@@ -165,6 +165,12 @@ export { type Discovery, MAX_DISCOVERED_ADDRESSES } from './contracts/discovery.
 export type { CheckpointView, ItemChange, KeyPosition } from './contracts/machine/checkpoint-view.ts';
 export { type ItemCursor, itemCursor } from './contracts/machine/item-cursor.ts';
 export {
+  decodeMachineVersion,
+  encodeMachineVersion,
+  type KnownVersions,
+  versionsOf,
+} from './contracts/machine/machine-version.ts';
+export {
   type ApplyContext,
   isSnapshotStateMachine,
   type Snapshot,
@@ -259,12 +265,6 @@ export {
 } from './formats/frame.ts';
 export { decodeGenesis, encodeGenesis, type Genesis } from './formats/genesis.ts';
 export { deriveGroupId, type GroupIdInputs } from './formats/group-id.ts';
-export {
-  decodeMachineVersion,
-  encodeMachineVersion,
-  type KnownVersions,
-  versionsOf,
-} from './formats/machine-version.ts';
 export {
   decodeSkip,
   type EntryName,

@@ -1,6 +1,6 @@
-import { ByteReader, DecodeError } from '../codec/byte-reader.ts';
-import { ByteWriter } from '../codec/byte-writer.ts';
-import type { StateMachine } from '../contracts/machine/state-machine.ts';
+import { ByteReader, DecodeError } from '../../codec/byte-reader.ts';
+import { ByteWriter } from '../../codec/byte-writer.ts';
+import type { StateMachine } from './state-machine.ts';
 
 /** The range of versions that a state machine supports, inclusive. */
 export interface KnownVersions {
