@@ -11,7 +11,7 @@ const packages = ['core', 'raft'].map((name) => ({
 }));
 const sources = {
   'packages/core/src/index.ts': `export { term } from './term.ts';`,
-  'packages/core/src/building-blocks/steps/index.ts': 'export const steps = 1;',
+  'packages/core/src/steps/index.ts': 'export const steps = 1;',
   'packages/core/src/term.ts': 'export const term = 1;',
   'packages/core/test/term.test.ts': `import '../src/term.ts';`,
   'packages/core/test/other.test.ts': '',
@@ -31,7 +31,7 @@ const touchedBy = (...changed: readonly string[]) =>
 describe('a change affects', () => {
   it('tests that import it, also in other packages, nearest first, and no process tests', () => {
     expect(touchedBy('packages/core/src/term.ts')).toEqual(['term.test.ts 1', 'group.test.ts 3']);
-    expect(touchedBy('packages/core/src/building-blocks/steps/index.ts')).toEqual(['group.test.ts 2']);
+    expect(touchedBy('packages/core/src/steps/index.ts')).toEqual(['group.test.ts 2']);
   });
 
   it('itself if it is a test, and the tests nearest to any of several files', () => {
