@@ -51,8 +51,8 @@ export class WatchedLeases implements SnapshotStore {
     this.#store.get(name, done);
   }
 
-  put(parts: ReadonlyMap<ChunkName, Uint8Array>, done: StoreCallback): void {
-    this.#store.put(parts, done);
+  put(chunks: ReadonlyMap<ChunkName, Uint8Array>, done: StoreCallback): void {
+    this.#store.put(chunks, done);
   }
 
   commit(manifest: Manifest, done: StoreCallback): void {
