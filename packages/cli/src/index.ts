@@ -1,4 +1,4 @@
-export { type CommandDescription, commandDescriptions } from './program/build-program.ts';
+export { type CommandDescription, commandDescriptions } from './program/command-descriptions.ts';
 export { runCommand } from './run-command.ts';
 
 // Former names, which earlier releases exported.
@@ -8,4 +8,4 @@ export {
   type CommandDescription as CommandWords,
   /** @deprecated Use `commandDescriptions`. */
   commandDescriptions as commandWords,
-} from './program/build-program.ts';
+} from './program/command-descriptions.ts';

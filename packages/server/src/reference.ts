@@ -3,7 +3,7 @@ export { type CommandDescription, commandDescriptions } from '@smalti/cli';
 export { type MetricDescription, metricDescriptions, type SettingNames, settingNames } from '@smalti/node';
 export { HTTP_ERROR_CATALOGUE, type HttpErrorDescription } from './http-requests/http-error-catalogue.ts';
 export { HTTP_ROUTES, type HttpRoute } from './http-routes/route-catalogue.ts';
-export { type RedisCommandDescription, redisCommandDescriptions } from './resp/commands/table.ts';
+export { type RedisCommandDescription, redisCommandDescriptions } from './resp/command-descriptions.ts';
 
 // Former names, which earlier releases exported.
 
@@ -28,4 +28,4 @@ export {
   type RedisCommandDescription as RedisCommandWords,
   /** @deprecated Use `redisCommandDescriptions`. */
   redisCommandDescriptions as redisCommandWords,
-} from './resp/commands/table.ts';
+} from './resp/command-descriptions.ts';
