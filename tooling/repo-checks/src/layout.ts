@@ -55,16 +55,16 @@ export function checkFolderCycles(repository: Repository): Violation[] {
 }
 
 export function checkFolderSizes(repository: Repository): Violation[] {
-  const files = layout.limited.flatMap((folder) => sourcesOf(repository, folder));
-  const byFolder = Map.groupBy(
-    files.filter(({ path }) => !isGenerated(path)),
-    ({ path }) => posix.dirname(path),
-  );
-  return [...byFolder]
-    .filter(([folder, { length }]) => length > layout.maxFiles && !layout.ofSiblings.includes(folder))
-    .map(([path, { length }]) => ({
+  const counts = new Map<string, number>();
+  for (const { path } of layout.limited.flatMap((folder) => sourcesOf(repository, folder))) {
+    const folder = posix.dirname(path);
+    if (!isGenerated(path)) counts.set(folder, (counts.get(folder) ?? 0) + 1);
+  }
+  return [...counts]
+    .filter(([folder, count]) => count > layout.maxFiles && !layout.ofSiblings.includes(folder))
+    .map(([path, count]) => ({
       path,
-      message: `has ${length} files, more than ${layout.maxFiles}; group them by job`,
+      message: `has ${count} files, more than ${layout.maxFiles}; group them by job`,
     }));
 }
 
