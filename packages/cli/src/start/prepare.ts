@@ -12,9 +12,9 @@ import {
   type StartSettings,
   UsageError,
 } from '@smalti/node/internal';
-import { removeMade } from '../local-cluster/fresh.ts';
 import { isWritten, type Layout, layoutOf, type NodePlace } from '../local-cluster/layout.ts';
 import { type Marker, readMarker, writeMarker } from '../local-cluster/marker.ts';
+import { removeMade } from './fresh.ts';
 
 const DEFAULT_NODES = 3;
 

@@ -24,9 +24,9 @@ import {
   showCommand,
 } from '@smalti/node/internal';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { removeMade } from '../../src/local-cluster/fresh.ts';
 import { layoutOf } from '../../src/local-cluster/layout.ts';
 import { readMarker, startedNodes, writeMarker } from '../../src/local-cluster/marker.ts';
+import { removeMade } from '../../src/start/fresh.ts';
 import { nodeCommand } from '../../src/start/node-command.ts';
 import { checkPorts, type Prepared, prepare as prepareOnly } from '../../src/start/prepare.ts';
 

@@ -9,9 +9,9 @@ import { basename, dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { showCommand } from '@smalti/node/internal';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { removeMade } from '../../src/local-cluster/fresh.ts';
 import { layoutOf, type NodePlace } from '../../src/local-cluster/layout.ts';
 import { ChildNode } from '../../src/start/child-node.ts';
+import { removeMade } from '../../src/start/fresh.ts';
 
 /** Makes removals fail with EBUSY: once for each name in `scanned`, and always for a lock file that is held. */
 function refuseOpenFiles(scanned: Set<string>): void {

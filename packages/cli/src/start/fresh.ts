@@ -11,8 +11,8 @@ import {
   type Release,
 } from '@smalti/node/internal';
 import { retryFileCall } from '@smalti/platform-node';
-import { FileName, logName, nodeId } from './layout.ts';
-import type { Marker } from './marker.ts';
+import { FileName, logName, nodeId } from '../local-cluster/layout.ts';
+import type { Marker } from '../local-cluster/marker.ts';
 
 /** These markers keep a node from starting on the data beside them. They are removed last, because a run may be interrupted. */
 const REMOVED_LAST: readonly string[] = [NODE_FILES.abandoned, NODE_FOLDERS.unfinishedRestore];
