@@ -11,7 +11,7 @@ import {
 
 const MAX_MANIFEST_BYTES = 1024;
 
-/** Encodes a manifest as both a backup file and a backup store it. */
+/** Encodes a manifest as both a backup file and an archive store it. */
 export function encodeManifest(manifest: Manifest): Uint8Array {
   const { anchor, root, format, bytes, agreed } = manifest;
   const writer = new ByteWriter(128).varint(anchor.index).varint(anchor.term).raw(fromHex(root));
