@@ -17,6 +17,9 @@ export function checkEntryPoints(repository: Repository): Violation[] {
     }
     const target = repository.packages.find(({ manifest }) => manifest.name === packageName(imported.name));
     if (target === undefined) return undefined;
+    // The checks of layers and cycles follow only relative imports.
+    if (target === owner && isSource(file.path))
+      return 'imports its own package by name; use a relative path';
     const entry = `.${imported.name.slice(target.manifest.name.length)}`;
     return exportsEntry(target, entry) ? undefined : `imports '${imported.name}', which is not published`;
   });
@@ -93,7 +96,7 @@ export function checkFileCycles(
       .map((file) => {
         const countsTypes = folders.some((folder) => file.path.startsWith(`${folder}/`));
         const own = ownImportsOf(file).filter(({ isOfTypes }) => countsTypes || !isOfTypes);
-        return [file.path, own.map(({ target }) => target)];
+        return [file.path, own.flatMap(({ target }) => [target, ...sourceOfCompiled(target)])];
       }),
   );
   return cyclesIn(graph).map((cycle) => ({
@@ -181,6 +184,11 @@ function isSource(path: string): boolean {
 
 function resolve(file: SourceFile, specifier: string): string {
   return posix.normalize(posix.join(posix.dirname(file.path), specifier));
+}
+
+/** TypeScript also finds `file.ts` under the name `file.js`. */
+function sourceOfCompiled(path: string): string[] {
+  return path.endsWith('.js') ? [path.replace(/js$/, 'ts')] : [];
 }
 
 function packageName(specifier: string): string {

@@ -88,6 +88,14 @@ describe('packages', () => {
     );
   });
 
+  it('import their own name only in tests', () => {
+    const [path, code] = ['packages/raft/src/group/group.ts', `import type { Group } from '@smalti/raft';`];
+    expect(found(sampleRepo({ [path]: code }))).toEqual([
+      expect.stringContaining(`${entryPoints} | ${path}:1: imports its own package`),
+    ]);
+    expect(found(sampleRepo({ 'packages/raft/test/group.test.ts': code }))).toEqual([]);
+  });
+
   it('keep their sources away from their tests', () => {
     const path = 'packages/platform-node/src/clock.ts';
     expect(found(sampleRepo({ [path]: `import '../test/helper.ts';` }))).toContainEqual(
@@ -130,6 +138,8 @@ describe('packages', () => {
     expect(found(sampleRepo(elsewhere))).toEqual([expect.stringContaining('imports form a cycle')]);
     const forTypes = { ...elsewhere, 'packages/core/src/term.ts': `import type { Term } from './index.ts';` };
     expect(found(sampleRepo(forTypes))).toEqual([]);
+    const compiled = sampleRepo({ 'packages/raft/src/catch-up/host.ts': typed.replace('.ts', '.js') });
+    expect(found(compiled)).toContainEqual(expect.stringContaining('imports form a cycle'));
   });
 
   it('have a row in the table', () => {
