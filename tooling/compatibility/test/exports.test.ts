@@ -203,6 +203,21 @@ describe('a renamed type', () => {
       'm Old: is number now, and was string',
     ]);
   });
+
+  it('may not gain a required member just because its new name is that of a context', () => {
+    const taking = (exported: string, name: string, members: string) =>
+      Surface.of(
+        new Map([
+          [
+            'm',
+            `export { close, type ${exported} }; interface ${name} { ${members} }
+             declare function close(given: ${name}): void;`,
+          ],
+        ]),
+      );
+    const now = taking('NewContext, type NewContext as Old', 'NewContext', 'a: string; b: string');
+    expect(breaksBetween(taking('Old', 'Old', 'a: string'), now)).toEqual(['m Old.b: is new, and needed']);
+  });
 });
 
 describe('a type that no entry point exports', () => {

@@ -112,7 +112,7 @@ class Comparison {
       this.#breaks.add(`${then.id}: has other type parameters`);
     }
     // Programs do not construct our classes or plugin contexts, so new members of those break nothing.
-    const inner = now.isClass || CONTEXT.test(now.id) ? { ...role, made: false } : role;
+    const inner = now.isClass || CONTEXT.test(then.id) ? { ...role, made: false } : role;
     const [old = [], fresh = []] = args;
     this.#shapes(withArgs(this.#usableShape(then), old), withArgs(now.shape, fresh), inner, then.id);
   }
@@ -295,7 +295,7 @@ class Comparison {
  */
 const OPERATIONS = new Set(['KvCommand', 'KvPlainCommand', 'KvQuery', 'KvStep', 'Sent']);
 
-/** Matches the contexts that the runtime passes to plugins. Only the runtime constructs them. */
+/** Matches the released names of the contexts that the runtime passes to plugins. Only it constructs them. */
 const CONTEXT = /Context$/;
 
 /** An interface or class keeps its identity when it moves to another package. */
