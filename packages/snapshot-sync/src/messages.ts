@@ -195,7 +195,7 @@ function bodyOf(message: Decoded): SnapshotSyncMessage {
       const answer = present(message.parts);
       const { parts: chunks } = answer;
       if (chunks.length === 0 || chunks.length > MAX_NAMES)
-        throw new DecodeError(`${chunks.length} parts`, 0);
+        throw new DecodeError(`${chunks.length} chunks`, 0);
       return { type: 'parts', ...ids(answer), parts: chunks };
     }
     case 'lease': {

@@ -197,7 +197,7 @@ describe('smalti doctor', () => {
     expect(report.nodes[0].groups[0].last.index).toBe(19);
   });
 
-  it('counts the parts of a checkpoint that are missing or damaged', async () => {
+  it('counts the chunks of a checkpoint that are missing or damaged', async () => {
     const [pack = ''] = readdirSync(join(data, 'checkpoints')).filter((name) => name.startsWith('pack-'));
     flip(join('checkpoints', pack), Math.floor(lastSector(join('checkpoints', pack)) / 2));
     const { code, report } = await doctor();

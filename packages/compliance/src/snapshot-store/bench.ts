@@ -55,10 +55,10 @@ export class Bench {
     const shown = store.manifests().find(({ root }) => root === manifest.root);
     check(shown !== undefined, `the checkpoint at ${manifest.anchor.index} is missing`);
     for (const [name, bytes] of chunks) {
-      check(store.has(name), `part ${name} of the checkpoint at ${manifest.anchor.index} is missing`);
+      check(store.has(name), `chunk ${name} of the checkpoint at ${manifest.anchor.index} is missing`);
       const got = await this.get(store, name);
-      check(got !== null, `part ${name} of the checkpoint at ${manifest.anchor.index} cannot be read`);
-      check(Buffer.from(got).equals(bytes), `part ${name} differs from the bytes that were put`);
+      check(got !== null, `chunk ${name} of the checkpoint at ${manifest.anchor.index} cannot be read`);
+      check(Buffer.from(got).equals(bytes), `chunk ${name} differs from the bytes that were put`);
     }
   }
 

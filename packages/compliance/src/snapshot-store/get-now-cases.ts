@@ -9,8 +9,8 @@ const unknown = '00'.repeat(32) as ChunkName;
 function expectReadable(store: SnapshotStore, { chunks }: Checkpoint, when: string): void {
   for (const [name, bytes] of chunks) {
     const got = store.getNow?.(name);
-    check(got instanceof Uint8Array, `getNow returned no bytes for part ${name} ${when}`);
-    check(Buffer.compare(got, bytes) === 0, `getNow returned wrong bytes for part ${name} ${when}`);
+    check(got instanceof Uint8Array, `getNow returned no bytes for chunk ${name} ${when}`);
+    check(Buffer.compare(got, bytes) === 0, `getNow returned wrong bytes for chunk ${name} ${when}`);
   }
 }
 
@@ -25,7 +25,7 @@ export const getNowCases: readonly SnapshotStoreCase[] = [
       const kept = checkpoint(1);
       await bench.keep(store, kept);
       expectReadable(store, kept, 'after its commit');
-      check(store.getNow(unknown) === null, 'getNow must return null for a part that was never put');
+      check(store.getNow(unknown) === null, 'getNow must return null for a chunk that was never put');
       await bench.close(store);
       check(store.getNow(kept.manifest.root) === null, 'getNow must return null after close');
     },
@@ -43,7 +43,7 @@ export const getNowCases: readonly SnapshotStoreCase[] = [
       await bench.drop(store, first);
       await bench.collected();
       for (const { name, bytes, got } of held)
-        same([...(got ?? [])], [...bytes], `the bytes that getNow returned earlier for part ${name}`);
+        same([...(got ?? [])], [...bytes], `the bytes that getNow returned earlier for chunk ${name}`);
     },
   },
   {
@@ -75,8 +75,8 @@ export const getNowCases: readonly SnapshotStoreCase[] = [
       await bench.keep(store, kept);
       for (const [name, bytes] of kept.chunks) {
         await bench.harness.damage(bytes);
-        check(store.getNow(name) === null, `getNow must return null for part ${name}, which is damaged`);
-        same(store.has(name), false, '`has` of a part that getNow found damaged');
+        check(store.getNow(name) === null, `getNow must return null for chunk ${name}, which is damaged`);
+        same(store.has(name), false, '`has` of a chunk that getNow found damaged');
         await bench.put(store, new Map([[name, bytes]]));
       }
       expectReadable(store, kept, 'after it was put again');

@@ -109,8 +109,8 @@ export const mediumCases: readonly SnapshotStoreCase[] = [
       const lease = store.lease(kept.manifest.root, Number.POSITIVE_INFINITY);
       for (const [name, bytes] of kept.chunks) {
         await bench.harness.damage(bytes);
-        same(await bench.get(store, name), null, `part ${name}, which is damaged`);
-        same(store.has(name), false, '`has` of a part that was found damaged');
+        same(await bench.get(store, name), null, `chunk ${name}, which is damaged`);
+        same(store.has(name), false, '`has` of a chunk that was found damaged');
         await bench.put(store, new Map([[name, bytes]]));
       }
       await bench.commit(store, kept.manifest);

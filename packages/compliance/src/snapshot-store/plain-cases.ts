@@ -18,10 +18,14 @@ export const plainCases: readonly SnapshotStoreCase[] = [
       await bench.put(store, new Map());
       await bench.put(store, chunks);
       for (const [name, bytes] of chunks) {
-        check(store.has(name), `part ${name} was put, but \`has\` is false`);
-        same([...((await bench.get(store, name)) ?? [])], [...bytes], `part ${name}`);
+        check(store.has(name), `chunk ${name} was put, but \`has\` is false`);
+        same([...((await bench.get(store, name)) ?? [])], [...bytes], `chunk ${name}`);
       }
-      same([store.has(unknown), await bench.get(store, unknown)], [false, null], 'a part that was never put');
+      same(
+        [store.has(unknown), await bench.get(store, unknown)],
+        [false, null],
+        'a chunk that was never put',
+      );
     },
   },
   {
@@ -33,7 +37,7 @@ export const plainCases: readonly SnapshotStoreCase[] = [
       const chunks = new Map([good as [ChunkName, Uint8Array], [unknown, new Uint8Array(20)]]);
       await refused(bench.put(store, chunks), 'STORAGE_CORRUPT', 'a put under a wrong name');
       for (const name of chunks.keys())
-        same(store.has(name), false, 'a part that was put under a wrong name');
+        same(store.has(name), false, 'a chunk that was put under a wrong name');
     },
   },
   {
@@ -48,7 +52,7 @@ export const plainCases: readonly SnapshotStoreCase[] = [
         await bench.put(store, new Map([[name, memory.subarray(0, bytes.length)]]));
       }
       for (const [name, bytes] of chunks) {
-        same([...((await bench.get(store, name)) ?? [])], [...bytes], `part ${name}`);
+        same([...((await bench.get(store, name)) ?? [])], [...bytes], `chunk ${name}`);
       }
     },
   },
@@ -94,8 +98,12 @@ export const plainCases: readonly SnapshotStoreCase[] = [
         const lease = store.lease(null, Number.POSITIVE_INFINITY);
         if (!store.has(missing)) {
           await bench.put(store, new Map([...chunks].filter(([name]) => name !== missing)));
-          const error = await refused(bench.commit(store, manifest), 'STORAGE_RANGE', 'a commit of a part');
-          same(error.details.part, missing, 'the part that is missing');
+          const error = await refused(
+            bench.commit(store, manifest),
+            'STORAGE_RANGE',
+            'a commit that lacks a chunk',
+          );
+          same(error.details.part, missing, 'the chunk that is missing');
           bench.expectManifests(store, []);
           await bench.put(store, chunks);
           await bench.commit(store, manifest);
@@ -104,7 +112,7 @@ export const plainCases: readonly SnapshotStoreCase[] = [
         lease.release();
         await bench.drop(store, { manifest, chunks });
         await bench.collected();
-        check(!store.has(missing), `part ${missing} was not collected`);
+        check(!store.has(missing), `chunk ${missing} was not collected`);
         await bench.close(store);
       }
     },
@@ -145,13 +153,13 @@ export const plainCases: readonly SnapshotStoreCase[] = [
         await bench.drop(store, kept);
         await bench.collected();
         for (const name of kept.chunks.keys())
-          check(store.has(name), `part ${name} was collected despite a lease`);
+          check(store.has(name), `chunk ${name} was collected despite a lease`);
         if (how === 'release') lease.release();
         else await bench.harness.wait(400_000);
         lease.renew(bench.harness.now() + 400_000);
         await bench.collected();
         for (const name of kept.chunks.keys())
-          check(!store.has(name), `part ${name} was not collected after its lease ended`);
+          check(!store.has(name), `chunk ${name} was not collected after its lease ended`);
         lease.release();
       }
     },
@@ -212,7 +220,7 @@ export const plainCases: readonly SnapshotStoreCase[] = [
       same(
         [...((await bench.get(store, name)) ?? [])],
         [3, 1, 2, 3],
-        'a part whose bytes were changed elsewhere',
+        'a chunk whose bytes were changed elsewhere',
       );
       lease.release();
     },

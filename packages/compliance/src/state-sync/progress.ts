@@ -4,7 +4,7 @@ import type { SyncProgress } from '@smalti/core';
 export function progressProblem(before: SyncProgress | undefined, now: SyncProgress): string | null {
   const { phase, bytesDone, bytesTotal, partsReused, remainingMs, sources } = now;
   if (typeof phase !== 'string' || phase === '') return 'no phase';
-  if (!isCount(bytesDone) || !isCount(partsReused)) return `${bytesDone} bytes and ${partsReused} parts`;
+  if (!isCount(bytesDone) || !isCount(partsReused)) return `${bytesDone} bytes and ${partsReused} chunks`;
   if (bytesTotal !== null && !(isCount(bytesTotal) && bytesTotal >= bytesDone)) {
     return `${bytesDone} of ${bytesTotal} bytes`;
   }

@@ -142,7 +142,7 @@ function putsOf(
     const chunks = new Map<ChunkName, Uint8Array>();
     let bytes = 0;
     for (const [name, chunk] of given) {
-      if (!(chunk instanceof Uint8Array)) throw new TypeError(`${strategy}: a part must be bytes`);
+      if (!(chunk instanceof Uint8Array)) throw new TypeError(`${strategy}: a chunk must be bytes`);
       chunks.set(nameOf(name), chunk);
       bytes += chunk.length;
     }

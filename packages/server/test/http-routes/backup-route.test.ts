@@ -130,7 +130,7 @@ describe('GET /admin/backup', () => {
     expect((await fetch(`${base}/admin/backup`, { method: 'HEAD' })).status).toBe(401);
   });
 
-  it('reads no faster than its client, and releases the parts when the client disconnects', async () => {
+  it('reads no faster than its client, and releases the chunks when the client disconnects', async () => {
     // The backup is larger than the socket buffers.
     const { bytes } = await checkpoints.keep(machineOf(150_000), 10);
     expect(bytes).toBeGreaterThan(12 * 1024 * 1024);
@@ -150,7 +150,7 @@ describe('GET /admin/backup', () => {
     expect(checkpoints.gets).toBeLessThan(all);
   });
 
-  it('aborts the response if a part is lost, so that it is not mistaken for a complete backup', async () => {
+  it('aborts the response if a chunk is lost, so that it is not mistaken for a complete backup', async () => {
     await checkpoints.keep(machineOf(5_000), 10);
     const { parts } = checkpoints.inner.data;
     parts.delete([...parts.keys()].at(-100) as never);
