@@ -9,7 +9,7 @@ const DRAIN_MS = 1_000;
 /** The requester that is recorded when a stopping node transfers leadership. */
 export const STOPPING_NODE = 'this node, which is shutting down';
 
-/** What a shutdown needs of its node. */
+/** The members of a node that its shutdown uses. */
 interface StoppingNode {
   readonly group: AnyGroup | null;
   readonly calls: { isClosing: boolean; flush(): Promise<void> } | null;

@@ -14,7 +14,7 @@ const LIMITS_BYTES = 32;
 /** A client counts as non-pipelining once it has waited for its replies this many times in a row. */
 const MIN_UNPIPELINED_WAITS = 16;
 
-/** What a connection's batcher reads from its server. */
+/** The members of the server that a connection's batcher reads. */
 interface Server {
   readonly machineVersion: number;
   readonly maxCommandBytes: number;
