@@ -30,6 +30,7 @@ export type { DeadJob, DeadJobs } from './jobs/queue/dead-jobs.ts';
 export type { JobEvent, JobEventOptions, JobEventsLagged } from './jobs/queue/events.ts';
 export type { WorkQueue } from './jobs/queue/work-queue.ts';
 export type {
+  Interval,
   RecentRun,
   RunningSchedule,
   ScheduledRun,

@@ -45,6 +45,8 @@ describe.each(['member', 'client'])('stored schedules on a %s', (kind) => {
       nextAt,
       lastAt: null,
       runs: [],
+      paused: false,
+      options: { ...options, missed: 'once', graceMs: 60_000, attempts: 2, keepResultMs: 0 },
     });
     const { id } = await schedules.runNow('zoë');
     expect(await queue.get(id)).toMatchObject({ value: 'second', priority: 7, key: 'zoë' });
@@ -76,6 +78,37 @@ describe.each(['member', 'client'])('stored schedules on a %s', (kind) => {
     await expect(schedules.runNow('000')).rejects.toThrow('queue digests: schedule 000: not found');
     await smalti.schedule('declared', '@daily', () => {}).stored;
     expect(test.warnings).toEqual([]);
+  });
+
+  it('keep the start of an interval through edits and a pause, and do not catch up', async () => {
+    await using test = await start({ nodes: 1 });
+    const smalti: Collections = kind === 'client' ? await test.cluster.connect() : test.cluster.node('n1');
+    const { schedules } = smalti.queue<string>('digests');
+    const every = { everyMs: 1.5 * MINUTE };
+    test.work(smalti);
+    await test.until(1);
+    await schedules.set('ada', every, 'x');
+    const first = Number((await schedules.get('ada'))?.nextAt);
+    expect((first - MIDNIGHT) / MINUTE).toBeCloseTo(2.5, 1);
+    await test.until(3);
+    const changes = [
+      await schedules.set('ada', every, 'x'),
+      await schedules.pause('ada'),
+      await schedules.pause('ada'),
+    ];
+    await schedules.set('ada', every, 'y', { overlap: 'skip' });
+    expect(await schedules.get('ada')).toMatchObject({
+      expression: '@every 90s',
+      paused: true,
+      nextAt: null,
+    });
+    await test.until(7.1);
+    changes.push(await schedules.resume('ada'), await schedules.resume('ada'));
+    await test.until(9);
+    expect(changes.map(({ changed }) => changed)).toEqual([false, true, false, true, false]);
+    const minuteOf = (n: number) => (first + n * every.everyMs - MIDNIGHT) / MINUTE;
+    expect([test.runs, test.warnings]).toEqual([[`ada ${minuteOf(0)} x`, `ada ${minuteOf(4)} y`], []]);
+    await expect(schedules.pause('bob')).rejects.toThrow('queue digests: schedule bob: not found');
   });
 });
 
@@ -136,6 +169,40 @@ describe('a stored schedule', () => {
     ]);
   });
 
+  it('makes up for no occurrence of a pause when it is changed afterwards', async () => {
+    await using test = await start({ nodes: 1 });
+    const { schedules } = test.cluster.node('n1').queue<string>('digests');
+    test.work(test.cluster.node('n1'));
+    await schedules.set('ada', '4 0 * * *', 'x');
+    await schedules.pause('ada');
+    await test.until(2);
+    await schedules.resume('ada');
+    await test.until(3);
+    await schedules.set('ada', '1 0 * * *', 'x');
+    await test.until(5);
+    expect([test.runs, (await schedules.get('ada'))?.nextAt]).toEqual([
+      [],
+      new Date(MIDNIGHT + DAY + MINUTE),
+    ]);
+  });
+
+  it('returns options with which it can be set again', async () => {
+    await using test = await start({ nodes: 1 });
+    const { schedules } = test.cluster.node('n1').queue('digests', { priority: 3 });
+    for (const options of [
+      { priority: 0, backoff: 0 },
+      { attempts: 9, leaseMs: 500, maxLostLeases: 2, timeLimitMs: 7, keepResultMs: 8, missed: 'skip' },
+      { backoff: { delayMs: 10, maxDelayMs: 90, jitter: 0.29 }, graceMs: 5_000, overlap: 'latest' },
+    ] as const) {
+      await schedules.set('ada', { everyMs: 1_001, startAt: MIDNIGHT + DAY }, 'x', options);
+      const found = await schedules.get('ada');
+      expect(found).toMatchObject({ options, expression: '@every 1001ms from 2031-01-02T00:00:00.000Z' });
+      expect((await schedules.set('ada', `${found?.expression}`, found?.value, found?.options)).changed).toBe(
+        false,
+      );
+    }
+  });
+
   it('checks a whole bulk call before it stores anything', async () => {
     await using test = await start({ nodes: 1 });
     const { schedules } = test.cluster.node('n1').queue('digests');
@@ -145,6 +212,13 @@ describe('a stored schedule', () => {
       [{ id: 7 }, 'the id of a schedule is the number 7'],
       [{ expression: '61 * * * *' }, 'queue digests: schedule ada: invalid expression'],
       [{ expression: undefined }, 'the expression is undefined'],
+      [{ expression: { everyMs: 999 } }, 'everyMs is 999'],
+      [{ expression: { everyMs: MIDNIGHT } }, 'at most 3,650 days'],
+      [{ expression: { every: DAY } }, 'did you mean everyMs?'],
+      [{ expression: { everyMs: DAY, startAt: 'soon' } }, 'startAt is the string soon'],
+      [{ expression: { everyMs: DAY, startAt: new Date(-1) } }, 'in 1970 or later'],
+      [{ expression: '@every day' }, "such as '@every 90m'"],
+      [{ expression: { everyMs: DAY }, timeZone: 'Europe/Berlin' }, 'omitted for an interval'],
       [{ tz: 'UTC' }, 'did you mean timeZone?'],
       [{ overlap: true }, 'overlap is the boolean true'],
       [{ value: undefined }, 'cannot be stored'],

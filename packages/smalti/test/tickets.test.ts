@@ -130,6 +130,10 @@ describe('a client with a ticket', PATIENT, () => {
     await expect(client.schedule('other', '* * * * * *', () => {})).rejects.toMatchObject(DENIED);
     await expect(client.schedules().next()).rejects.toMatchObject(DENIED);
     await client.unschedule('tick');
+    const { schedules } = client.queue('schedule:tick');
+    await schedules.set('ada', { everyMs: 60_000 }, 1);
+    expect((await schedules.pause('ada')).changed).toBe(true);
+    await expect(client.queue('schedule:other').schedules.pause('ada')).rejects.toMatchObject(DENIED);
   });
 
   it('completes contended transactions, also if it may only read the contended key', async () => {

@@ -51,6 +51,11 @@ export function showChange(command: ChangeCommand, { changed, done, id }: JobsCh
       const schedule = `schedule ${command.schedule}${command.queue === null ? '' : ` of ${queue}`}`;
       return command.name === 'run-schedule' ? `added job ${id} for ${schedule}` : `deleted ${schedule}`;
     }
+    case 'pause-schedule':
+    case 'resume-schedule': {
+      const state = command.name === 'pause-schedule' ? 'paused' : 'active';
+      return `schedule ${command.schedule} of ${queue} ${changed === 0 ? 'was already' : 'is now'} ${state}`;
+    }
     case 'pause-queue':
       if (command.forMs === null) return `${queue} ${changed === 0 ? 'was already' : 'is now'} paused`;
       return changed === 0
@@ -218,7 +223,7 @@ function showSchedules({ schedules }: ScheduleListing): string {
 function showStoredSchedules({ schedules, queue }: StoredScheduleListing): string {
   const rows = schedules.map((each) => [
     ...scheduleCells(each),
-    each.overdue ? 'overdue' : stateOf(queue),
+    each.paused ? 'schedule paused' : each.overdue ? 'overdue' : stateOf(queue),
     each.runs?.[0]?.outcome ?? NONE,
     shortened(textOf(each.data)),
   ]);
@@ -226,11 +231,14 @@ function showStoredSchedules({ schedules, queue }: StoredScheduleListing): strin
   return tableOf(subject, [...SCHEDULE_HEAD, 'STATE', 'LAST RUN', 'DATA'], rows);
 }
 
-function showSchedule(schedule: ScheduleFacts & { readonly data?: Excerpt }): string {
+function showSchedule(
+  schedule: ScheduleFacts & { readonly data?: Excerpt; readonly paused?: boolean },
+): string {
   const { name, expression, timeZone, overlap = null, nextAt, overdue, data, runs = [] } = schedule;
   const fields = {
     schedule: name,
-    cron: expression,
+    state: schedule.paused ? 'paused' : null,
+    [expression.startsWith('@every') ? 'interval' : 'cron']: expression,
     'time zone': timeZone,
     overlap,
     next: nextAt === null ? NONE : `${timeCell(nextAt)}${overdue ? ' (overdue)' : ''}`,

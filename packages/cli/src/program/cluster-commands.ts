@@ -76,7 +76,7 @@ export function addAdminCommands(program: Command, run: Run): void {
   list(
     'schedules',
     ' [name]',
-    'List the cron schedules with their next and last occurrences, or show one with its recent runs.',
+    'List the schedules with their next and last occurrences, or show one with its recent runs.',
   ).option('--queue <queue>', 'list the stored schedules of this queue instead of the declared ones');
   list('locks', '', 'List the locks with their holders and waiters.');
   change(
@@ -105,7 +105,9 @@ export function addAdminCommands(program: Command, run: Run): void {
     'delete all jobs in this state: dead, delayed or waiting',
   );
   const stored = ['--queue <queue>', 'the queue of the stored schedule whose id is the name'] as const;
-  change('run-schedule', ' <name>', 'Run a cron schedule now, in addition to its occurrences.').option(
+  change('run-schedule', ' <name>', 'Run a schedule now, in addition to its occurrences.').option(...stored);
+  change('pause-schedule', ' <name>', 'Stop a stored schedule from adding jobs.').option(...stored);
+  change('resume-schedule', ' <name>', 'Continue a paused stored schedule, without catching up.').option(
     ...stored,
   );
   change(

@@ -15,6 +15,7 @@ export type ChangeCommand =
   | { readonly name: 'resume-queue' | 'drain-queue' | 'delete-queue'; readonly queue: string }
   /** Without `forMs`, the queue is paused until it is resumed. */
   | { readonly name: 'pause-queue'; readonly queue: string; readonly forMs: number | null }
+  | { readonly name: 'pause-schedule' | 'resume-schedule'; readonly schedule: string; readonly queue: string }
   /** `queue` is null for a declared schedule. */
   | {
       readonly name: 'run-schedule' | 'delete-schedule';
@@ -44,6 +45,8 @@ const NAMES: readonly string[] = [
   'cancel-jobs',
   'delete-jobs',
   'run-schedule',
+  'pause-schedule',
+  'resume-schedule',
   'delete-schedule',
 ] satisfies JobCommand['name'][];
 
@@ -82,6 +85,14 @@ export function jobCommandOf(name: JobCommand['name'], words: readonly string[],
     case 'drain-queue':
     case 'delete-queue':
       return { name, queue: first };
+    case 'pause-schedule':
+    case 'resume-schedule':
+      if (queue !== null) return { name, schedule: first, queue };
+      throw new UsageError(
+        '--queue',
+        undefined,
+        'is required, because only a stored schedule can be paused; for a declared one, pause its queue schedule:NAME',
+      );
     case 'run-schedule':
     case 'delete-schedule':
       return { name, schedule: first, queue };

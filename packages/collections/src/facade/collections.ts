@@ -10,6 +10,7 @@ import { type QueueStats, queueViews, statsOf } from '../jobs/model/queue-stats.
 import { DeadJobs } from '../jobs/queue/dead-jobs.ts';
 import { WorkQueue } from '../jobs/queue/work-queue.ts';
 import type {
+  Interval,
   RunningSchedule,
   ScheduledRun,
   ScheduleInfo,
@@ -231,7 +232,7 @@ export class Collections {
   }
 
   /**
-   * Runs `handler` on a cron schedule. Each occurrence becomes exactly one job of the queue `schedule:<name>`, however many processes make this
+   * Runs `handler` on a cron schedule, or at an {@link Interval}. Each occurrence becomes exactly one job of the queue `schedule:<name>`, however many processes make this
    * call, and the runs do not overlap. Like `work`, it resolves only when the signal aborts or `close()` is called. The promise's
    * property `stored` resolves as soon as the group holds the schedule.
    *
@@ -247,19 +248,19 @@ export class Collections {
    */
   schedule(
     name: string,
-    expression: string,
+    expression: string | Interval,
     options: ScheduleOptions,
     handler: Work<ScheduledRun>,
   ): RunningSchedule;
   schedule(
     name: string,
-    expression: string,
+    expression: string | Interval,
     handler: Work<ScheduledRun>,
     options?: ScheduleOptions,
   ): RunningSchedule;
   schedule(
     name: string,
-    expression: string,
+    expression: string | Interval,
     third: ScheduleOptions | Work<ScheduledRun>,
     fourth?: ScheduleOptions | Work<ScheduledRun>,
   ): RunningSchedule {

@@ -94,7 +94,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   readonly queries = withoutCopies(kvQueries);
   readonly results = withoutCopies(kvResults);
   readonly freshResults = true;
-  /** Called after stored schedules were set, while the entry is being applied. It must not use the machine. */
+  /** Called after stored schedules were set, paused or resumed, while the entry is being applied. It must not use the machine. */
   onSchedulesSet: (() => void) | null = null;
   readonly #turn = new Turn();
   readonly #databases = new Databases();
@@ -243,7 +243,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     if (before !== null && mayFree(command)) this.#gainedBytes += Math.max(0, this.memory - before);
     else if (before !== null) this.#writtenBytes += this.memory - before;
     this.#flushEvents();
-    if (command.op === 'setschedules') this.onSchedulesSet?.();
+    if (command.op === 'setschedules' || command.op === 'pauseschedule') this.onSchedulesSet?.();
     return result;
   }
 

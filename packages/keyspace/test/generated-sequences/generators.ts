@@ -400,6 +400,7 @@ const STORED_SCHEDULES = {
     ),
   },
   deleteschedules: { name, ids: list(scheduleId) },
+  pauseschedule: { name, id: scheduleId, paused: boolean },
   fireschedules: {
     leadMs,
     moves: list(record({ ...due, next: occurrence }), oneOf(0, 1, 1)),

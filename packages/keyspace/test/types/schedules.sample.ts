@@ -46,3 +46,8 @@ export const STORED_SCHEDULE_ITEMS = [
   ['03740000', '01080000000000000000'],
   ['0374000001', '000480982817650600'],
 ] as const;
+
+/** A pause as machine version 6 encodes it, and the checkpoint value of an interval that was paused for the second time. */
+export const PAUSE_COMMAND = 'cd0171016101';
+export const PAUSED_RECORD =
+  '\0{"revision":1800000000000003,"spec":"s","skipAfterMs":10,"next":[1800000000009,-1800000000001],"last":null,"leadMs":0,"createdAt":1800000000000,"isPaused":true,"resumedAt":1800000000000}';

@@ -9,7 +9,12 @@ import {
   needsMemory,
 } from '../../src/index.ts';
 import { NO_EXTRAS, type StoredSchedulePage } from '../../src/wire.ts';
-import { STORED_SCHEDULE_COMMANDS, STORED_SCHEDULE_ITEMS } from './schedules.sample.ts';
+import {
+  PAUSE_COMMAND,
+  PAUSED_RECORD,
+  STORED_SCHEDULE_COMMANDS,
+  STORED_SCHEDULE_ITEMS,
+} from './schedules.sample.ts';
 
 const NOW = 1_800_000_000_000;
 const name = 'q';
@@ -68,6 +73,21 @@ describe('stored schedules', () => {
     const fire = (revision: number) => apply({ ...BATCH, firings: [{ ...FIRING, revision }], bytes: 100 });
     expect(fire(named.revision)).toEqual({ kind: 'value', value: '[null]' });
     expect(fire(named.revision + 1)).toEqual({ kind: 'value', value: expect.stringMatching(/^\[\{/) });
+  });
+
+  it('keep the encoding of a pause, which needs no free memory', () => {
+    const machine = new KvMachine();
+    const pause = { op: 'pauseschedule', name, id: 'a', paused: true } as const;
+    const move = { ...named, revision: named.revision + 3, next: [NOW + 9, -1 - NOW] } as const;
+    const set = { op: 'setschedules', name, schedules: [{ id: 'a', ...setting }] } as const;
+    for (const command of [set, pause, { ...pause, paused: false }, pause, { ...BATCH, moves: [move] }])
+      machine.apply(kvCommands.decode(kvCommands.encode(command)), { time: NOW });
+    const snapshot = machine.createSnapshot();
+    expect(snapshot.items(0, snapshot.length).map(({ value }) => Buffer.from(value).toString())).toContain(
+      PAUSED_RECORD,
+    );
+    expect([hexOf(kvCommands.encode(pause)), needsMemory(pause)]).toEqual([PAUSE_COMMAND, false]);
+    expect(machine.fork().dueSchedules(NOW + 9, 5).due).toEqual([]);
   });
 
   it('continue from a checkpoint of version 5', () => {

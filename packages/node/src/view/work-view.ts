@@ -118,6 +118,7 @@ export interface RunSummary {
 
 /** The fields that declared and stored schedules share. */
 export interface ScheduleFacts extends Named {
+  /** The cron expression, or an interval such as `@every 90m`. */
   readonly expression: string;
   readonly timeZone: string;
   /** Null if the expression has no further occurrence. */
@@ -138,6 +139,8 @@ export interface ScheduleSummary extends ScheduleFacts {
 
 /** A stored schedule, whose `name` is its id. */
 export interface StoredScheduleSummary extends ScheduleFacts {
+  /** True while the schedule itself is paused; `nextAt` is then null. Nodes of release 0.4.0 leave it out. */
+  readonly paused?: boolean;
   /** The data of each job. */
   readonly data: Excerpt;
 }

@@ -316,6 +316,7 @@ export function expensiveArguments(
       { name, schedules: schedules('') },
       { name, schedules: schedules(long()).slice(0, 1) },
     ],
+    pauseschedule: () => [{ name, id: memberName(0), paused: true }],
     deleteschedules: () => [{ name, ids: times(1_000, memberName) }],
     fireschedules: () => [
       {

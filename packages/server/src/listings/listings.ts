@@ -95,6 +95,7 @@ export function storedSchedulePage(
     const facts = scheduleFacts(record.id, { ...record, next: nextOccurrenceOf(record, page) }, time, leadMs);
     return {
       ...facts,
+      paused: record.isPaused === true,
       data: excerptOf(payloads[at] ?? '', only === null ? LISTED_DATA_BYTES : SINGLE_DATA_BYTES),
     };
   });

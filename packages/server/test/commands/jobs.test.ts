@@ -131,6 +131,22 @@ describe('the commands on queues, schedules and locks', () => {
     );
   });
 
+  it('pause and resume a stored schedule, and show its state', async () => {
+    work.storeSchedules('mails', ['ada']);
+    const outOf = async (...words: string[]) => (await smalti(...words, '--queue', 'mails')).out;
+    expect(await outOf('pause-schedule', 'ada')).toBe('schedule ada of queue mails is now paused\n');
+    expect(await outOf('pause-schedule', 'ada')).toContain('was already paused');
+    expect(await outOf('schedules')).toContain('schedule paused');
+    expect(await outOf('schedules', 'ada')).toMatch(/state +paused.*next +-/s);
+    expect(await outOf('resume-schedule', 'ada')).toContain('is now active');
+    expect(await outOf('schedules')).not.toContain('paused');
+  });
+
+  it('show an interval', async () => {
+    work.schedule('sync', '@every 90m', 1_000);
+    expect((await smalti('schedules', 'sync')).out).toContain('interval  @every 90m');
+  });
+
   it('end the status with the queues that have dead jobs or are paused', async () => {
     work.put('healthy', ['a']);
     expect((await smalti('status')).out).not.toContain('QUEUE');

@@ -24,6 +24,8 @@ const CHANGES_OF_VERSION_5 = [
 ];
 const CHANGES = [
   ...CHANGES_OF_VERSION_5,
+  '/admin/stored-schedules/pause?queue=mails&schedule=ada',
+  '/admin/stored-schedules/resume?queue=mails&schedule=ada',
   '/admin/queues/pause?queue=mails',
   '/admin/queues/resume?queue=mails',
   '/admin/jobs/retry?queue=mails&state=dead',
@@ -389,6 +391,7 @@ describe('the changes', () => {
     ['/admin/queues/delete?queue=typo', 404, 'queue typo not found'],
     ['/admin/schedules/run?schedule=typo', 404, 'schedule typo not found'],
     ['/admin/stored-schedules/run?queue=schedule:nightly&schedule=', 400, 'is empty'],
+    ['/admin/stored-schedules/pause?queue=mails&schedule=typo', 404, 'smalti schedules --queue mails'],
     ['/admin/stored-schedules/delete?queue=mails&schedule=typo', 404, 'smalti schedules --queue mails'],
     ['/admin/stored-schedules/delete?queue=a%2Fb%20c&schedule=typo', 404, "--queue 'a/b c' lists"],
     ['/admin/queues/pause?queue=daily+mails', 404, 'write a space as %20'],

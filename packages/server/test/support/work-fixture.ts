@@ -21,8 +21,8 @@ export class WorkFixture {
   address = '';
   #server: HttpServer | null = null;
 
-  constructor(version = 5) {
-    this.group.machineVersion = { inForce: version, newest: 5 };
+  constructor(version = 6) {
+    this.group.machineVersion = { inForce: version, newest: 6 };
     this.group.time = Date.UTC(2027, 0, 1);
     this.service.recordOrder = (order) => this.audit.push(order);
   }

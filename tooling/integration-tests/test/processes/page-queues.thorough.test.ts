@@ -147,7 +147,7 @@ describe('queues, schedules and locks in the dashboard', { ...needs('chromium'),
     await page.goto(`${address.split('#')[0]}#schedules/digests`);
     await page.getByLabel('Schedule id').fill(MARKUP);
     await hand.press('Find');
-    for (const action of ['Run now', 'Run now', 'Delete']) {
+    for (const action of ['Pause', 'Run now', 'Resume', 'Run now', 'Delete']) {
       await hand.press(`${action} schedule ${MARKUP}`);
       await hand.answer(action);
     }

@@ -131,14 +131,19 @@ export function putCommand<V>(
   return (payloads) => ({ op: 'addjobs', ...common, extras, ...dedup, keys, dedupKeys, payloads });
 }
 
-function runAtOf(where: string, given: Date | number | string): number {
+export function runAtOf(where: string, given: Date | number | string, option = 'runAt'): number {
   const text = typeof given === 'string' ? given.trim() : '';
   const ms = ISO_DATE.test(text) ? parseDate(text) : Number(given);
   const isDate = typeof given === 'object' && !Array.isArray(given);
   if ((isDate || ms >= MIN_RUN_AT_MS) && ms <= MAX_RUN_AT_MS) return Math.max(0, Math.ceil(ms));
   const expected =
-    'a valid Date, milliseconds since 1970, or an existing date with a time zone such as 2027-01-31T09:00:00Z; for a delay, use delayMs';
-  throw badOption(where, 'runAt', given, expected);
+    'a valid Date, milliseconds since 1970, or an existing date with a time zone such as 2027-01-31T09:00:00Z';
+  throw badOption(
+    where,
+    option,
+    given,
+    option === 'runAt' ? `${expected}; for a delay, use delayMs` : expected,
+  );
 }
 
 /** `Date.parse` would turn 31 April into 1 May. */

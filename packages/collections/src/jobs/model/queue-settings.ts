@@ -177,14 +177,15 @@ export function configuredIn(result: KvResult): { readonly changed: boolean; rea
  */
 export async function sendUntilApplied(
   at: StoredKey,
-  build: () => KvPlainCommand,
+  build: () => KvPlainCommand | Promise<KvPlainCommand>,
   what: string,
   signal: AbortSignal | undefined,
 ): Promise<KvResult> {
   const options = signal === undefined ? {} : { signal };
   for (let isLogged = false; ; isLogged = true) {
     try {
-      return (await at.execute(build(), options)).result;
+      const command = build();
+      return (await at.execute(command instanceof Promise ? await command : command, options)).result;
     } catch (error) {
       const lacksVersion =
         error instanceof SmaltiError && error.code === 'REJECTED' && / needs version \d/.test(error.message);

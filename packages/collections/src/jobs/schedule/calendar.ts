@@ -33,6 +33,14 @@ function splitTimeOfDay(
   return [`0 0 0 ${fields.slice(-3).join(' ')}`, ((hour * 60 + minute) * 60 + second) * 1_000];
 }
 
+/** The occurrences of a cron expression or an interval. */
+export interface Occurrences extends Pick<Calendar, 'next' | 'last'> {
+  /** Returns the occurrences for a record. An interval that names no start keeps that of `pending`, or else starts at `now`. */
+  continuing(pending: Occurrence | null | undefined, now: number): Occurrences;
+  /** Returns an occurrence at `at`, which may stem from another declaration. */
+  adopt(at: number): Occurrence;
+}
+
 /**
  * Computes the occurrences of a cron expression in a time zone. Croner only matches dates and times, in UTC; the daylight-saving rules are
  * implemented in this class.
@@ -69,6 +77,15 @@ export class Calendar {
     );
     const hour = fields.length === 1 ? fields[0] : fields[fields.length === 5 ? 1 : 2];
     this.#hasFixedHours = !/^(\*|\?|@hourly)/i.test(hour ?? '');
+  }
+
+  continuing(): Occurrences {
+    return this;
+  }
+
+  /** The local time is left out, because one of another time zone must not hold this calendar back. */
+  adopt(at: number): Occurrence {
+    return [at, 0];
   }
 
   /**

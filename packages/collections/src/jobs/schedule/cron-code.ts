@@ -6,6 +6,7 @@ export {
   getSchedule,
   listSchedules,
   runNow,
+  setPaused,
   setSchedule,
   setSchedules,
 } from './stored-schedule-calls.ts';

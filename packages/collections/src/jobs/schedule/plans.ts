@@ -10,7 +10,7 @@ import {
   type ScheduleRecord,
   type StoredScheduleRecord,
 } from '@smalti/keyspace/wire';
-import type { Calendar } from './calendar.ts';
+import type { Occurrences } from './calendar.ts';
 import { parseTiming, type Timing } from './timing.ts';
 
 /* The occurrences that a process or the leader proposes to the group. Times are calendar time, unless a comment says otherwise. */
@@ -27,12 +27,14 @@ export interface FiringPlan {
  * pending one represents all of them.
  */
 export function planFiring(
-  { calendar, spec }: Timing,
+  timing: Timing,
   record: ScheduleRecord,
   pending: Occurrence,
   now: number,
 ): FiringPlan {
   const [at, local] = pending;
+  const { spec } = timing;
+  const calendar = timing.calendar.continuing(pending, at);
   // If `at` has run before, the group skips it, so it represents only the others that have run.
   const ranUntil = alreadyRunUntil(record, at, now);
   const after = ranUntil ?? Math.max(at, now - /* mark: schedule-grace */ spec.graceMs);
@@ -41,7 +43,7 @@ export function planFiring(
 }
 
 /** Returns the occurrences after `previous`, up to `until`. */
-function stretchOf(calendar: Calendar, previous: Occurrence, until: number): OccurrenceRange | null {
+function stretchOf(calendar: Occurrences, previous: Occurrence, until: number): OccurrenceRange | null {
   let stretch = null as OccurrenceRange | null;
   for (
     let each = calendar.next(...previous);
@@ -75,15 +77,14 @@ interface Change {
  * 4. the first occurrence after `now`.
  */
 export function planChange(
-  calendar: Calendar,
+  calendar: Occurrences,
   record: ScheduleRecord,
   correction: Correction,
   { now, createdAt, lookbackMs }: Change,
 ): Occurrence | null {
   const { next, last, ranUntil } = corrected(record, correction);
   const pendingAt = next?.[0] ?? Number.POSITIVE_INFINITY;
-  // The local time belongs to the old time zone, and must not hold back the new calendar.
-  const overdue = pendingAt <= now && pendingAt > correction.after ? ([pendingAt, 0] as const) : null;
+  const overdue = pendingAt <= now && pendingAt > correction.after ? calendar.adopt(pendingAt) : null;
   if (/* mark: pending-is-owed */ overdue !== null && pendingAt <= now - lookbackMs) return overdue;
   const upcoming = calendar.next(Math.max(now, correction.after));
   const handledUntil = Math.max(last ?? (ranUntil === undefined ? createdAt : now), correction.after);
@@ -111,16 +112,21 @@ export function planStored(
   time: number,
 ): StoredPlan {
   const timing = parseTiming(where, record.spec);
-  const { calendar, spec } = timing;
-  const { next, createdAt, changedAt } = record;
+  const { next, createdAt, changedAt, resumedAt = 0 } = record;
+  const calendar = timing.calendar.continuing(
+    next,
+    (next === null ? createdAt : (changedAt ?? time)) - leadMs,
+  );
   const now = time - leadMs;
   const correction = correctionOf(record, leadMs, time);
   if (changedAt !== undefined) {
     const change = { now: changedAt - leadMs, createdAt: createdAt - leadMs, lookbackMs: 0 };
-    return { kind: 'move', next: planChange(calendar, record, correction, change), correction };
+    // Neither resuming nor a later change makes up for an occurrence of the pause.
+    const after = Math.max(correction.after, /* mark: resumed-at */ resumedAt - leadMs);
+    return { kind: 'move', next: planChange(calendar, record, { ...correction, after }, change), correction };
   }
   if (correction.isDue)
     return { kind: 'move', next: calendar.next(Math.max(now, correction.after)), correction };
   if (next === null || next[0] > now) return { kind: 'move', next, correction };
-  return { kind: 'fire', ...planFiring(timing, record, next, now), overlap: spec.overlap };
+  return { kind: 'fire', ...planFiring(timing, record, next, now), overlap: timing.spec.overlap };
 }

@@ -3,7 +3,7 @@ import { badOption, checkFunction } from '../../calls/option-checks.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import { JOB_OPTIONS, type JobOptions } from '../model/job-options.ts';
 import type { ProcessWorkers, WorkOptions } from '../worker/worker.ts';
-import type { ScheduleOptions } from './schedule-types.ts';
+import type { Interval, ScheduleOptions } from './schedule-types.ts';
 import { Scheduler } from './scheduler.ts';
 import { TIMING_OPTIONS, type Timing, timingOf, warnOfMisleadingTiming } from './timing.ts';
 
@@ -18,7 +18,7 @@ const SCHEDULE_OPTIONS: OptionNames<ScheduleOptions> = {
 export interface ScheduleCall {
   readonly at: StoredKey;
   readonly name: string;
-  readonly expression: string;
+  readonly expression: string | Interval;
   readonly options: ScheduleOptions;
   readonly handler: unknown;
   /** Returns the function that runs the handler as a worker of the schedule's queue. */
@@ -39,12 +39,12 @@ const running = new WeakMap<ProcessWorkers, Set<Running>>();
 /** Declares a schedule and works off its queue, until the call's signal aborts or the process closes. */
 export async function runDeclared(call: ScheduleCall, workers: ProcessWorkers): Promise<void> {
   const { at, name, expression, handler } = call;
-  if (typeof expression !== 'string')
+  if (typeof expression !== 'string' && typeof expression !== 'object')
     throw badOption(
       at.where,
       'the expression',
       expression,
-      'a string: call schedule(name, expression, handler)',
+      'a string or { everyMs }: call schedule(name, expression, handler)',
     );
   checkFunction(at.where, 'the handler', handler as () => void);
   const options = at.options(call.options, SCHEDULE_OPTIONS);

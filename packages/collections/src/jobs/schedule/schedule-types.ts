@@ -3,6 +3,17 @@ import type { Name } from '../../calls/stored-text.ts';
 import type { JobOptions, ProducerOptions } from '../model/job-options.ts';
 import type { WorkOptions } from '../worker/worker.ts';
 
+/** A fixed interval, which takes the place of a cron expression. The occurrences are at `startAt + n × everyMs`. */
+export interface Interval {
+  /** The milliseconds between two occurrences, from one second to 3,650 days. */
+  readonly everyMs: number;
+  /**
+   * The first occurrence: a `Date`, milliseconds since 1970, or an ISO text with a time zone. By default, the interval is counted from when
+   * the group first stores it, and the first run is one interval later.
+   */
+  readonly startAt?: Date | number | string | undefined;
+}
+
 /** The options that decide which occurrences of a schedule get a job. */
 export interface TimingOptions {
   /** An IANA time zone, such as `Europe/Berlin`. Default `UTC`. */
@@ -20,6 +31,7 @@ export interface TimingOptions {
 
 /** A declaration of a schedule. */
 export interface Spec extends Required<TimingOptions> {
+  /** The cron expression, or an interval as a text such as `@every 90m`, which is accepted as an expression too. */
   readonly expression: string;
 }
 
@@ -82,9 +94,10 @@ export interface StoredScheduleOptions extends TimingOptions, JobOptions, Produc
 export interface SetScheduleOptions extends StoredScheduleOptions, CallOptions {}
 
 /** An item of `schedules.setAll`. */
-export interface StoredScheduleEntry<V> extends StoredScheduleOptions {
+export interface StoredScheduleEntry<V, Expression extends string | Interval = string>
+  extends StoredScheduleOptions {
   readonly id: Name;
-  readonly expression: string;
+  readonly expression: Expression;
   readonly value: V;
 }
 
@@ -93,4 +106,8 @@ export interface StoredScheduleInfo<V> extends ScheduleState {
   readonly id: string;
   /** The data of each job. It is undefined if the queue's codec cannot decode it. */
   readonly value: V | undefined;
+  /** True while the schedule is paused; `nextAt` is then null. */
+  readonly paused?: boolean;
+  /** The timing and job options, as `set` takes them. They are absent only if a node of release 0.4.0 has answered. */
+  readonly options?: StoredScheduleOptions;
 }

@@ -6,9 +6,9 @@ import {
 } from '@smalti/keyspace/wire';
 import { toText } from '../../calls/stored-text.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
+import { SINCE } from './needed-version.ts';
 import type { FiringPlan } from './plans.ts';
 import type { Spec } from './schedule-types.ts';
-import { CRON_SINCE } from './timing.ts';
 
 /** Runs pile up when this many have not ended. */
 export const PILED_UP_RUNS = 3;
@@ -102,7 +102,7 @@ export class ScheduleWarnings {
     if (isReported || this.#spec.overlap === 'queue' || this.#lacksVersion) return;
     this.#lacksVersion = true;
     this.#warn(
-      `overlap needs version ${CRON_SINCE} of the state machine; until all members are upgraded, runs wait as with 'queue'`,
+      `overlap needs version ${SINCE.overlap} of the state machine; until all members are upgraded, runs wait as with 'queue'`,
     );
   }
 

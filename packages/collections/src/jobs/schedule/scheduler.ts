@@ -12,6 +12,7 @@ import type { StoredKey } from '../../keys/stored-key.ts';
 import { aborting, firstOf } from '../../waiting/deadline.ts';
 import { sendUntilApplied } from '../model/queue-settings.ts';
 import { hasVersion5 } from '../model/queue-state.ts';
+import { demandFeature, hasFeature } from './needed-version.ts';
 import { planChange, planFiring } from './plans.ts';
 import { ScheduleWarnings } from './schedule-warnings.ts';
 import type { Timing } from './timing.ts';
@@ -62,9 +63,7 @@ export class Scheduler {
     const ending = aborting(signal, client.ended);
     const observation = viewOf(client).observe({ op: 'schedule', name });
     try {
-      // The local state may be behind, and lack the lead. A declaration whose first occurrence is in the past changes no record, and returns
-      // the current view.
-      for (let view = await this.#send(() => this.#declaration([0, 0]), signal); !isOver(); ) {
+      for (let view = await this.#send(() => this.#firstDeclaration(signal), signal); !isOver(); ) {
         view = newer(view, observation.current());
         this.#note(view, onStored);
         const now = client.time();
@@ -86,7 +85,20 @@ export class Scheduler {
     throwIfFailed(client, signal);
   }
 
-  async #send(build: () => KvPlainCommand, signal: AbortSignal): Promise<ScheduleView> {
+  /**
+   * The local state may be behind, and lack the lead. A declaration whose first occurrence is in the past changes no record, and returns the
+   * current view.
+   */
+  #firstDeclaration(signal: AbortSignal): KvPlainCommand | Promise<KvPlainCommand> {
+    const declaration = this.#declaration([0, 0]);
+    if (!this.#timing.isInterval || hasFeature(this.#at, 'an interval schedule')) return declaration;
+    return demandFeature(this.#at, 'an interval schedule', { signal }).then(() => declaration);
+  }
+
+  async #send(
+    build: () => KvPlainCommand | Promise<KvPlainCommand>,
+    signal: AbortSignal,
+  ): Promise<ScheduleView> {
     const view = parseJson<ScheduleView>(
       await sendUntilApplied(this.#at, build, 'store the schedule', signal),
     );
@@ -115,7 +127,7 @@ export class Scheduler {
    */
   #nextStep(view: ScheduleView, now: number): (() => KvPlainCommand) | number {
     const { client, key: name } = this.#at;
-    const { text, spec, calendar } = this.#timing;
+    const { text, spec } = this.#timing;
     const { record } = view;
     const leadMs = view.leadMs ?? (hasVersion5(client) ? 0 : undefined);
     const date = (): number => Math.floor(client.time() ?? now) - (leadMs ?? 0);
@@ -126,6 +138,7 @@ export class Scheduler {
       const correction = correctionOf(record, leadMs ?? 0, now);
       if (mustStart) this.#warnings.corrected(correction, leadMs ?? 0, date());
       return () => {
+        const calendar = this.#timing.calendar.continuing(record?.next, date());
         const first = this.#declaration(
           calendar.next(Math.max(date() + this.#lookaheadMs, correction.after)),
         );

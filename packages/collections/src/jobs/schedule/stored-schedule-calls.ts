@@ -1,6 +1,8 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
 import {
   formatJobId,
+  type JobExtras,
+  type JobTerms,
   type KvPlainCommand,
   latin1Of,
   MAX_JOB_KEY_BYTES,
@@ -10,23 +12,25 @@ import {
 } from '@smalti/keyspace/wire';
 import { CALL_OPTIONS, type CallOptions, callOf, type ReadOptions } from '../../calls/call-options.ts';
 import { badOption, checkIterable, listOf, readOptions } from '../../calls/option-checks.ts';
-import { type Changed, parseJson, textIn, valuesOf } from '../../calls/results.ts';
+import { type Changed, integerOf, parseJson, textIn, valuesOf } from '../../calls/results.ts';
 import { type Name, toStored, toText } from '../../calls/stored-text.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import type { Values } from '../../keys/values.ts';
 import { decodedValue } from '../model/job-info.ts';
 import { JOB_OPTIONS, jobExtrasOf, jobTermsOf, PRODUCER_OPTIONS } from '../model/job-options.ts';
 import type { PutDefaults, PutResult } from '../model/put.ts';
-import { hasVersion5 } from '../model/queue-state.ts';
+import { demandFeature, type Feature, hasFeature } from './needed-version.ts';
 import { planStored } from './plans.ts';
 import { scheduleStateOf } from './schedule-state.ts';
 import type {
+  Interval,
+  ScheduleState,
   SetScheduleOptions,
   StoredScheduleEntry,
   StoredScheduleInfo,
   StoredScheduleOptions,
 } from './schedule-types.ts';
-import { CRON_SINCE, TIMING_OPTIONS, timingOf, warnOfMisleadingTiming } from './timing.ts';
+import { parseTiming, TIMING_OPTIONS, timingOf, warnOfMisleadingTiming } from './timing.ts';
 
 /* The implementation of `StoredSchedules`, and of `runSchedule`. */
 
@@ -48,11 +52,12 @@ export interface FedQueue<V> {
   readonly defaults: Pick<PutDefaults, 'terms' | 'extras'>;
 }
 
+type Entry<V> = StoredScheduleEntry<V, string | Interval>;
 type Setting = Extract<KvPlainCommand, { readonly op: 'setschedules' }>['schedules'][number];
 
 export function setSchedule<V>(
   queue: FedQueue<V>,
-  entry: Pick<StoredScheduleEntry<V>, 'id' | 'expression' | 'value'>,
+  entry: Pick<Entry<V>, 'id' | 'expression' | 'value'>,
   options: SetScheduleOptions,
 ): Promise<Changed> {
   const read = queue.at.options(options, { ...STORED_OPTIONS, ...CALL_OPTIONS });
@@ -62,12 +67,13 @@ export function setSchedule<V>(
 
 export async function setSchedules<V>(
   queue: FedQueue<V>,
-  entries: Iterable<StoredScheduleEntry<V>>,
+  entries: Iterable<Entry<V>>,
   options: CallOptions,
 ): Promise<Changed> {
   const { at } = queue;
   const commands: Setting[][] = [];
   let bytes = 0;
+  let feature: Feature = 'a stored schedule';
   for (const entry of checkIterable(
     at.where,
     'the list of schedules',
@@ -76,6 +82,7 @@ export async function setSchedules<V>(
   )) {
     const checked = settingOf(queue, entry);
     const setting = checked instanceof Promise ? await checked : checked;
+    if (parseTiming(at.where, setting.spec).isInterval) feature = 'an interval schedule';
     bytes += setting.payload.length;
     if (
       (commands.at(-1)?.length ?? SCHEDULES_PER_COMMAND) === SCHEDULES_PER_COMMAND ||
@@ -88,15 +95,13 @@ export async function setSchedules<V>(
   }
   return await changeAll(
     at,
+    feature,
     commands.map((schedules) => ({ op: 'setschedules', name: at.key, schedules })),
     options,
   );
 }
 
-function settingOf<V>(
-  { at, values, defaults }: FedQueue<V>,
-  entry: StoredScheduleEntry<V>,
-): Setting | Promise<Setting> {
+function settingOf<V>({ at, values, defaults }: FedQueue<V>, entry: Entry<V>): Setting | Promise<Setting> {
   if (typeof entry !== 'object' || entry === null)
     throw badOption(at.where, 'a schedule', entry, '{ id, expression, value }');
   const { id: givenId, expression, value, ...given } = entry;
@@ -133,16 +138,17 @@ export function deleteSchedules(
       name: at.key,
       ids: ids.slice(from, from + SCHEDULES_PER_COMMAND),
     });
-  return changeAll(at, commands, options);
+  return changeAll(at, 'a stored schedule', commands, options);
 }
 
 /** Sends one command at a time, so that other writes get their turn. */
 async function changeAll(
   at: StoredKey,
+  feature: Feature,
   commands: readonly KvPlainCommand[],
   options: CallOptions,
 ): Promise<Changed> {
-  if (!hasVersion5(at.client)) await demandVersion(at, 'a stored schedule', options);
+  if (!hasFeature(at, feature)) await demandFeature(at, feature, options);
   let all = null as Changed | null;
   for (const command of commands) {
     const one = await at.change(command, options);
@@ -154,16 +160,34 @@ async function changeAll(
 /** @param id null for the queue's declared schedule. */
 export async function runNow(at: StoredKey, id: Name | null, options: CallOptions): Promise<PutResult> {
   const stored = id === null ? '' : storedId(at, id);
-  if (!hasVersion5(at.client)) await demandVersion(at, 'running a schedule by hand', options);
+  if (!hasFeature(at, 'running a schedule by hand'))
+    await demandFeature(at, 'running a schedule by hand', options);
   const random = latin1Of(at.client.random.bytes(RANDOM_ID_BYTES), 0);
   const placed = await at.execute({ op: 'runschedule', name: at.key, id: stored, random }, options);
   const jobId = textIn(placed.result);
   if (jobId !== null) return { at: placed.at.index, changed: true, id: formatJobId(jobId) };
+  throw notFound(at, stored);
+}
+
+export async function setPaused(
+  at: StoredKey,
+  id: Name,
+  paused: boolean,
+  options: CallOptions,
+): Promise<Changed> {
+  const [stored, feature] = [storedId(at, id), 'pausing or resuming a schedule'] as const;
+  if (!hasFeature(at, feature)) await demandFeature(at, feature, options);
+  const placed = await at.execute({ op: 'pauseschedule', name: at.key, id: stored, paused }, options);
+  if (placed.result.kind !== 'integer') throw notFound(at, stored);
+  return { at: placed.at.index, changed: integerOf(placed.result) > 0 };
+}
+
+function notFound(at: StoredKey, stored: string): SmaltiError {
   const text =
-    id === null
+    stored === ''
       ? `${at.where}: schedule not found; schedules() lists the names, and the property stored of schedule() resolves once it exists`
       : `${whereOf(at, stored)}: not found; schedules.list() lists the ids`;
-  throw new SmaltiError('REJECTED', text, { outcome: 'not-applied', details: { reason: 'refused' } });
+  return new SmaltiError('REJECTED', text, { outcome: 'not-applied', details: { reason: 'refused' } });
 }
 
 export async function getSchedule<V>(
@@ -200,16 +224,34 @@ async function readPage<V>(
   count: number,
   options: ReadOptions,
 ): Promise<Page<V>> {
-  if (!hasVersion5(at.client)) await demandVersion(at, 'a stored schedule', callOf(options));
+  if (!hasFeature(at, 'a stored schedule')) await demandFeature(at, 'a stored schedule', callOf(options));
   const { result } = await at.query({ op: 'storedschedules', name: at.key, from, count }, options);
   const [json = result, payloads = result] = result.kind === 'results' ? result.results : [];
   const page = parseJson<StoredSchedulePage>(json);
-  const infos = page.schedules.map((record, place) => ({
-    id: toText(record.id),
-    ...scheduleStateOf(at.client, { ...record, next: nextOccurrenceOf(record, page) }),
-    value: decodedValue(values, valuesOf(payloads)[place]),
-  }));
+  const infos = page.schedules.map((record, place) => {
+    const state = scheduleStateOf(at.client, { ...record, next: nextOccurrenceOf(record, page) });
+    return {
+      id: toText(record.id),
+      ...state,
+      value: decodedValue(values, valuesOf(payloads)[place]),
+      paused: record.isPaused === true,
+      ...(record.job && { options: optionsOf(state, record.job) }),
+    };
+  });
   return { infos, firstId: page.schedules[0]?.id, next: page.next };
+}
+
+/** A stored 0 means that a job option is not set, except for the two options that accept 0. */
+function optionsOf(
+  { timeZone, graceMs, missed, overlap = 'queue' }: ScheduleState,
+  { backoff, priority, keepResultMs, ...others }: JobTerms & JobExtras,
+): StoredScheduleOptions {
+  const given = Object.fromEntries(Object.entries(others).filter(([, value]) => value > 0));
+  const options = { timeZone, graceMs, missed, overlap, priority, keepResultMs, ...given };
+  if (backoff === null) return options;
+  const { delayMs, maxDelayMs, jitterPercent } = backoff;
+  const isFixed = delayMs === maxDelayMs && jitterPercent === 0;
+  return { ...options, backoff: isFixed ? delayMs : { delayMs, maxDelayMs, jitter: jitterPercent / 100 } };
 }
 
 /** Returns a stored schedule's next occurrence. If the leader has yet to compute it, this process does. */
@@ -223,16 +265,6 @@ export function nextOccurrenceOf(
     // One unreadable schedule must not keep the others from being listed.
     return null;
   }
-}
-
-/** A node of release 0.3.0 cannot even decode the newer operations, so they must not be sent to it. */
-async function demandVersion(at: StoredKey, what: string, options: CallOptions): Promise<void> {
-  if (at.client.machineVersion === undefined) return;
-  // This process may not know the active version yet.
-  await at.nothing(options);
-  if (hasVersion5(at.client)) return;
-  const text = `${at.where}: ${what} needs version ${CRON_SINCE} of the state machine: upgrade all members first; see machineVersion in the status`;
-  throw new SmaltiError('REJECTED', text, { outcome: 'not-applied' });
 }
 
 function storedId(at: StoredKey, id: Name): string {

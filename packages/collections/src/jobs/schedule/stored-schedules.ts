@@ -2,13 +2,18 @@ import type { CallOptions, ReadOptions } from '../../calls/call-options.ts';
 import type { Changed } from '../../calls/results.ts';
 import type { Name } from '../../calls/stored-text.ts';
 import type { PutResult } from '../model/put.ts';
-import type { SetScheduleOptions, StoredScheduleEntry, StoredScheduleInfo } from './schedule-types.ts';
+import type {
+  Interval,
+  SetScheduleOptions,
+  StoredScheduleEntry,
+  StoredScheduleInfo,
+} from './schedule-types.ts';
 import type { FedQueue } from './stored-schedule-calls.ts';
 import { withCron } from './with-cron.ts';
 
 /**
  * The stored schedules of a queue. The group puts a job with a schedule's value at each occurrence, also while no process of the program
- * runs. The schedule's id is the `key` of its jobs. All calls need state machine version 5.
+ * runs. The schedule's id is the `key` of its jobs. All calls need state machine version 5, and intervals and pauses version 6.
  */
 export class StoredSchedules<V> {
   readonly #queue: FedQueue<V>;
@@ -19,7 +24,7 @@ export class StoredSchedules<V> {
   }
 
   /**
-   * Creates or replaces a schedule. `changed` is false if it was already stored like this.
+   * Creates or replaces a schedule. `changed` is false if it was already stored like this. A paused schedule stays paused.
    *
    * @example
    * ```ts
@@ -30,16 +35,19 @@ export class StoredSchedules<V> {
    * await digests.schedules.set('ada', '0 8 * * *', { user: 'ada' }, { timeZone: 'Europe/London' });
    * ```
    */
-  set(id: Name, expression: string, value: V, options: SetScheduleOptions = {}): Promise<Changed> {
+  set(id: Name, expression: string | Interval, value: V, options: SetScheduleOptions = {}): Promise<Changed> {
     return withCron((cron) => cron.setSchedule(this.#queue, { id, expression, value }, options));
   }
 
   /** Checks all schedules, and then sets them in order, in several writes. If the call fails, repeating it is safe. */
-  setAll(schedules: Iterable<StoredScheduleEntry<V>>, options: CallOptions = {}): Promise<Changed> {
+  setAll(
+    schedules: Iterable<StoredScheduleEntry<V, string | Interval>>,
+    options: CallOptions = {},
+  ): Promise<Changed> {
     return withCron((cron) => cron.setSchedules(this.#queue, schedules, options));
   }
 
-  /** Returns a schedule with its recent runs; undefined if it does not exist. */
+  /** Returns a schedule with its options and recent runs; undefined if it does not exist. */
   get(id: Name, options: ReadOptions = {}): Promise<StoredScheduleInfo<V> | undefined> {
     return withCron((cron) => cron.getSchedule(this.#queue, id, options));
   }
@@ -50,6 +58,24 @@ export class StoredSchedules<V> {
     return queue.at.iterate(options, async function* (read) {
       yield* await withCron((cron) => cron.listSchedules(queue, read));
     });
+  }
+
+  /**
+   * Stops a schedule from putting jobs. Those that it has put stay. `changed` is false if it was already paused.
+   *
+   * @throws SmaltiError `REJECTED` if the schedule does not exist.
+   */
+  pause(id: Name, options: CallOptions = {}): Promise<Changed> {
+    return withCron((cron) => cron.setPaused(this.#queue.at, id, true, options));
+  }
+
+  /**
+   * Continues a paused schedule with its next occurrence in the future. No earlier occurrence is made up for.
+   *
+   * @throws SmaltiError `REJECTED` if the schedule does not exist.
+   */
+  resume(id: Name, options: CallOptions = {}): Promise<Changed> {
+    return withCron((cron) => cron.setPaused(this.#queue.at, id, false, options));
   }
 
   /** Removes one schedule or several, but not the jobs that they have put. */

@@ -5,11 +5,10 @@ import { toStored } from '../../calls/stored-text.ts';
 import { type Subject, warnOnce } from '../../calls/warnings.ts';
 import { storedJson } from '../model/job-info.ts';
 import { milliseconds } from '../model/job-options.ts';
-import { Calendar } from './calendar.ts';
-import type { Spec, TimingOptions } from './schedule-types.ts';
+import { Calendar, type Occurrences } from './calendar.ts';
+import { formatInterval, IntervalCalendar, intervalOf } from './interval.ts';
+import type { Interval, Spec, TimingOptions } from './schedule-types.ts';
 
-/** The machine version that introduced overlap policies, recent runs and stored schedules. */
-export const CRON_SINCE = 5;
 const DEFAULT_GRACE_MS = 60_000;
 const MIN_GRACE_MS = 1_000;
 /** Each timing may keep a parsed pattern of its own alive. */
@@ -29,17 +28,25 @@ export interface Timing {
   readonly text: string;
   /** An occurrence that is later than this gets no job; null if no occurrence is skipped for that. */
   readonly skipAfterMs: number | null;
-  readonly calendar: Calendar;
+  readonly calendar: Occurrences;
+  readonly isInterval: boolean;
 }
 
 /** The timings by their texts, because many stored schedules share one. */
 const timings = new Map<string, Timing>();
 
 /** @param where names the schedule in errors. @throws SmaltiError `BAD_OPTION` */
-export function timingOf(where: string, expression: string, options: TimingOptions): Timing {
+export function timingOf(where: string, given: string | Interval, options: TimingOptions): Timing {
   const { timeZone = 'UTC', missed = 'once', overlap = 'queue' } = options;
-  if (typeof expression !== 'string')
-    throw badOption(where, 'the expression', expression, "a string, such as '0 3 * * *'");
+  const interval = intervalOf(where, given);
+  if (interval !== null && timeZone !== 'UTC')
+    throw badOption(
+      where,
+      'timeZone',
+      timeZone,
+      'omitted for an interval; for local times, use a cron expression',
+    );
+  const expression = interval === null ? (given as string) : formatInterval(interval);
   if (missed !== 'once' && missed !== 'skip') throw badOption(where, 'missed', missed, "'once' or 'skip'");
   if (!OVERLAPS.includes(overlap)) throw badOption(where, 'overlap', overlap, "'queue', 'skip' or 'latest'");
   const graceMs = milliseconds(where, 'graceMs', options.graceMs ?? DEFAULT_GRACE_MS, MIN_GRACE_MS);
@@ -53,7 +60,8 @@ export function timingOf(where: string, expression: string, options: TimingOptio
     spec,
     text,
     skipAfterMs: missed === 'skip' ? graceMs : null,
-    calendar: calendarOf(where, spec),
+    calendar: interval === null ? calendarOf(where, spec) : new IntervalCalendar(interval),
+    isInterval: interval !== null,
   };
   if (timings.size === MAX_CACHED_TIMINGS) timings.clear();
   timings.set(text, timing);

@@ -1,5 +1,5 @@
 import type { ScheduleView } from '@smalti/keyspace/wire';
-import type { ScheduleOptions } from '../../../src/index.ts';
+import type { Interval, ScheduleOptions } from '../../../src/index.ts';
 import { LockBench, type Process } from '../../locks/lock-bench.ts';
 
 export const MINUTE_MS = 60_000;
@@ -27,7 +27,7 @@ export class Group extends LockBench {
     if (leadMs > 0 || this.machine.leadMs > 0) this.setLead(Math.max(0, leadMs));
   }
 
-  start(expression = '* * * * *', options: ScheduleOptions = {}): Process {
+  start(expression: string | Interval = '* * * * *', options: ScheduleOptions = {}): Process {
     const process = this.process(`p${this.#processes++}`);
     void process.collections.schedule('report', expression, options, ({ value }) => {
       this.runs.push((value.scheduledAt.getTime() - MIDNIGHT) / MINUTE_MS);

@@ -1,8 +1,17 @@
 import { BYTES_PER_WORK } from '../../operation/cost.ts';
 import type { Database } from '../../operation/database.ts';
-import { list, natural, oneOf, optional, position, text, type ValueOf } from '../../operation/fields.ts';
+import {
+  boolean,
+  list,
+  natural,
+  oneOf,
+  optional,
+  position,
+  text,
+  type ValueOf,
+} from '../../operation/fields.ts';
 import { defineCommand, defineQuery } from '../../operation/operation.ts';
-import { error, type KvError, NONE } from '../../operation/result.ts';
+import { error, type KvError, NO, NONE, YES } from '../../operation/result.ts';
 import { calendarTime, loggedLead } from '../../operation/system/calendar.ts';
 import { newToken } from '../../operation/system/token.ts';
 import { needs, touchesAll } from '../../operation/touches.ts';
@@ -51,8 +60,14 @@ function store(system: Database, queue: StoredQueue, id: string, stored: StoredS
   // The order of the fields is fixed, so that equal records are equal bytes.
   const { revision, spec, skipAfterMs, next, last, lastRun, leadMs, ranUntil, createdAt, changedAt } = stored;
   const fields = { revision, spec, skipAfterMs, next, last, lastRun, leadMs, ranUntil, createdAt, changedAt };
-  queue.part('timetable').set(id, JSON.stringify(fields));
-  setDue(system, queue.name, id, changedAt === undefined ? (next?.[0] ?? null) : calendarTime(system));
+  const { isPaused, resumedAt } = stored;
+  queue.part('timetable').set(id, JSON.stringify({ ...fields, isPaused, resumedAt }));
+  setDue(system, queue.name, id, changedAt === undefined ? firingTimeOf(stored) : calendarTime(system));
+}
+
+/** A paused record is never due to fire. It keeps `next`, which holds the start of an interval. */
+function firingTimeOf({ next, isPaused }: StoredScheduleRecord): number | null {
+  return /* mark: schedule-is-paused */ isPaused ? null : (next?.[0] ?? null);
 }
 
 const setting = record({
@@ -150,6 +165,26 @@ const deleteschedules = defineCommand({
   },
 });
 
+/** Pauses or resumes a stored schedule. The result is 1, or 0 if it was in that state already, or null if there is no such schedule. */
+const pauseschedule = defineCommand({
+  op: 'pauseschedule',
+  number: 205,
+  since: 6,
+  touches: feedsQueue,
+  step: false,
+  batches: false,
+  fields: { name: text, id: text, paused: boolean },
+  events: null,
+  run({ system, time }, { name, id, paused }) {
+    const found = storedRecordOf(system, name, id);
+    if (found === null) return NONE;
+    if (paused === (found.isPaused ?? false)) return NO;
+    const change = paused ? { isPaused: paused } : { isPaused: undefined, resumedAt: time, changedAt: time };
+    store(system, new StoredQueue(system, name), id, { ...found, ...change, revision: newToken(system) });
+    return YES;
+  },
+});
+
 const named = { name: text, id: text, revision: position };
 const move = record({ ...named, next: occurrence });
 const firing = record({
@@ -170,7 +205,7 @@ function runMove(system: Database, leadMs: number, { name, id, revision, next }:
   const correction = correctionOf(found, leadMs, system.time);
   const isChange = found.changedAt !== undefined;
   if (!isChange && !correction.isDue) {
-    setDue(system, name, id, found.next?.[0] ?? null);
+    setDue(system, name, id, firingTimeOf(found));
   } else if (next === null || next[0] > correction.after) {
     const isTaken = isChange || (next !== null && (found.next === null || next[0] < found.next[0]));
     const moved = { ...corrected(found, correction), next: isTaken ? next : found.next };
@@ -224,7 +259,11 @@ const fireschedules = defineCommand({
         found.changedAt !== undefined
       )
         return null;
-      if (/* mark: stored-has-fired */ found.next?.[0] !== at || at > now || (next !== null && next[0] <= at))
+      if (
+        /* mark: stored-has-fired */ firingTimeOf(found) !== at ||
+        at > now ||
+        (next !== null && next[0] <= at)
+      )
         return null;
       const queue = new StoredQueue(system, name);
       bytesLeft -= queue.part('templates').text(id)?.length ?? 0;
@@ -285,8 +324,16 @@ const storedschedules = defineQuery({
         next = id;
         break;
       }
-      const { payload } = decodeJob('', queue.part('templates').text(id) ?? '');
-      schedules.push({ id, ...JSON.parse(textOf(item)), runs: queue.runs.recent(id) });
+      const { header, payload } = decodeJob('', queue.part('templates').text(id) ?? '');
+      const stored: StoredScheduleRecord = JSON.parse(textOf(item));
+      // A client of release 0.4.0 knows no pauses, and would show the schedule as overdue.
+      const shown = stored.isPaused ? { ...stored, next: null, changedAt: undefined } : stored;
+      schedules.push({
+        id,
+        ...shown,
+        runs: queue.runs.recent(id),
+        job: { ...header.terms, ...header.extras },
+      });
       payloads.push(payload);
       bytes += payload.length + textOf(item).length + (queue.part('runs').text(id)?.length ?? 0);
     }
@@ -301,5 +348,11 @@ const storedschedules = defineQuery({
   },
 });
 
-export const storedScheduleCommands = [setschedules, deleteschedules, fireschedules, runschedule] as const;
+export const storedScheduleCommands = [
+  setschedules,
+  deleteschedules,
+  pauseschedule,
+  fireschedules,
+  runschedule,
+] as const;
 export const storedScheduleQueries = [storedschedules] as const;

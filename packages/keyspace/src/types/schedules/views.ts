@@ -1,6 +1,11 @@
+import type { JobExtras, JobTerms } from '../jobs/job-options.ts';
+
 /* The records of schedules, and the rules that the machine shares with the processes that compute occurrences. Occurrences are calendar time. */
 
-/** An occurrence of a schedule: its instant, and its local date and time as if that were UTC. */
+/**
+ * An occurrence of a schedule: its instant, and its local date and time as if that were UTC. An interval has no local time, and stores the
+ * negative number `-1 - start` in its place. The state machine never interprets the second number.
+ */
 export type Occurrence = readonly [at: number, local: number];
 
 export interface ScheduleRecord {
@@ -29,12 +34,16 @@ export interface ScheduleRecord {
   readonly runs?: readonly RunView[] | undefined;
 }
 
-/** The record of a stored schedule. Its `revision` changes with its `spec`. */
+/** The record of a stored schedule. Its `revision` changes with its `spec`, and when it is paused or resumed. */
 export interface StoredScheduleRecord extends ScheduleRecord {
   /** The group time at which the schedule was first set. */
   readonly createdAt: number;
-  /** The group time at which `spec` was set, until the leader has computed `next` from it. */
+  /** The group time at which `spec` was set or the schedule was resumed, until the leader has computed `next`. */
   readonly changedAt?: number | undefined;
+  /** This field and the next exist from machine version 6. */
+  readonly isPaused?: true | undefined;
+  /** The group time at which the last pause ended. */
+  readonly resumedAt?: number | undefined;
 }
 
 /** The policy for an occurrence while an earlier run has not ended: it waits, it gets no job, or it replaces the runs that wait. */
@@ -79,7 +88,11 @@ export interface RunView {
 export interface StoredSchedulePage {
   readonly time: number;
   readonly leadMs: number;
-  readonly schedules: readonly (StoredScheduleRecord & { readonly id: string })[];
+  /** `job` holds the options of each job. A node of release 0.4.0 leaves it out. */
+  readonly schedules: readonly (StoredScheduleRecord & {
+    readonly id: string;
+    readonly job?: JobTerms & JobExtras;
+  })[];
   /** The id at which the next page starts; null after the last. */
   readonly next: string | null;
 }

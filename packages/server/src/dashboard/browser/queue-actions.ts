@@ -1,4 +1,11 @@
-import type { JobState, JobSummary, JobsChanged, Named, QueueSummary } from '@smalti/node/view';
+import type {
+  JobState,
+  JobSummary,
+  JobsChanged,
+  Named,
+  QueueSummary,
+  StoredScheduleSummary,
+} from '@smalti/node/view';
 import type { Action } from './actions.ts';
 import { shownName } from './bytes.ts';
 import { openDialog, type Question } from './confirm-dialog.ts';
@@ -54,14 +61,23 @@ export class QueueActions {
     return knownToken() === null ? [] : [this.#runNow(schedule, 'schedules')];
   }
 
-  ofStoredSchedule(schedule: Named): Action[] {
+  ofStoredSchedule(schedule: StoredScheduleSummary): Action[] {
     if (knownToken() === null) return [];
     const title = `Delete the schedule ${shownName(schedule)}?`;
     const text = 'The schedule is deleted permanently, including its data. The jobs that it has added stay.';
     return [
       this.#runNow(schedule, 'stored-schedules'),
+      this.#pauseOrResume(schedule),
       this.#confirmed('Delete', title, text, 'stored-schedules/delete', `&schedule=${schedule.encodedName}`),
     ];
+  }
+
+  #pauseOrResume(schedule: StoredScheduleSummary): Action {
+    const label = schedule.paused ? 'Resume' : 'Pause';
+    const title = `${label} the schedule ${shownName(schedule)}?`;
+    const text = 'A paused schedule adds no jobs, and does not make up for them when it is resumed.';
+    const path = `stored-schedules/${label.toLowerCase()}`;
+    return this.#confirmed(label, title, text, path, `&schedule=${schedule.encodedName}`);
   }
 
   #runNow(schedule: Named, kind: string): Action {

@@ -55,18 +55,16 @@ export class ScheduleItem {
   }
 
   show(
-    schedule: ScheduleFacts & { readonly data?: Excerpt },
+    schedule: ScheduleFacts & { readonly data?: Excerpt; readonly paused?: boolean },
     queue: QueueSummary,
     now: number,
     actions: readonly Action[],
   ): void {
     const { expression, timeZone, overlap, nextAt, overdue, runs = [], data = null } = schedule;
     const outcome = runs[0]?.outcome;
+    const idle = schedule.paused ? 'paused' : 'no further run';
     setText(this.#name, shownName(schedule));
-    setText(
-      this.#next,
-      nextAt === null ? 'no further run' : `${overdue ? 'overdue:' : 'next'} ${relative(nextAt, now)}`,
-    );
+    setText(this.#next, nextAt === null ? idle : `${overdue ? 'overdue:' : 'next'} ${relative(nextAt, now)}`);
     setText(this.#gist, `${expression}${outcome === undefined ? '' : ` · last run ${outcome}`}`);
     this.#gist.classList.toggle('problem', overdue || outcome === 'dead');
     const next = nextAt === null ? [] : [`next ${dateTime(nextAt)}`];

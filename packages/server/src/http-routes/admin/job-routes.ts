@@ -118,6 +118,16 @@ const ROWS: readonly JobRoute[] = [
     prepare: (context, service) => runSchedule(context, service, storedSchedule(context)),
   },
   {
+    path: '/admin/stored-schedules/pause',
+    answer: 'Stops the stored schedule `?queue=NAME&schedule=ID` from adding jobs.',
+    prepare: (context, service) => setSchedulePaused(context, service, true),
+  },
+  {
+    path: '/admin/stored-schedules/resume',
+    answer: 'Continues the stored schedule `?queue=NAME&schedule=ID`, without making up for the pause.',
+    prepare: (context, service) => setSchedulePaused(context, service, false),
+  },
+  {
     path: '/admin/stored-schedules/delete',
     answer: 'Deletes the stored schedule `?queue=NAME&schedule=ID`, but not the jobs that it has enqueued.',
     prepare: (context, service) => deleteSchedule(context, service, storedSchedule(context)),
@@ -208,6 +218,18 @@ function runSchedule(context: Context<HttpEnv>, service: KvService, schedule: Na
       const result = await execute(context, service, { op: 'runschedule', name, id, random });
       if (result.kind !== 'value' || result.value === null) throw absence();
       return { changed: 1, done: true, id: formatJobId(result.value) };
+    },
+  };
+}
+
+function setSchedulePaused(context: Context<HttpEnv>, service: KvService, paused: boolean): Change {
+  const { description, name, id, absence } = storedSchedule(context);
+  return {
+    detail: () => `${paused ? 'pause' : 'resume'} ${description}`,
+    async run() {
+      const result = await execute(context, service, { op: 'pauseschedule', name, id, paused });
+      if (result.kind !== 'integer') throw absence();
+      return { changed: countIn(result), done: true };
     },
   };
 }

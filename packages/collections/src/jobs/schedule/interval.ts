@@ -1,0 +1,88 @@
+import type { Occurrence } from '@smalti/keyspace/wire';
+import { badOption, readOptions } from '../../calls/option-checks.ts';
+import { milliseconds } from '../model/job-options.ts';
+import { runAtOf } from '../model/put.ts';
+import type { Occurrences } from './calendar.ts';
+import type { Interval } from './schedule-types.ts';
+
+const UNIT_MS: Readonly<Record<string, number>> = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1_000, ms: 1 };
+const MIN_EVERY_MS = 1_000;
+const MAX_EVERY_MS = 3_650 * 86_400_000;
+
+/** A checked interval. */
+export interface IntervalSpec {
+  readonly everyMs: number;
+  readonly startAt: number | null;
+}
+
+/** Reads an interval from its object or its text. Returns null for a cron expression. @throws SmaltiError `BAD_OPTION` */
+export function intervalOf(where: string, given: string | Interval): IntervalSpec | null {
+  if (typeof given === 'string') {
+    if (!/^\s*@every/i.test(given)) return null;
+    const [, count, unit = '', startAt] = /^@every (\d+)(ms|[smhd])(?: from (.+))?$/.exec(given.trim()) ?? [];
+    if (count === undefined)
+      throw badOption(where, 'the interval', given, "{ everyMs, startAt }, or a text such as '@every 90m'");
+    return intervalOf(where, { everyMs: Number(count) * Number(UNIT_MS[unit]), startAt });
+  }
+  if (typeof given !== 'object' || given === null)
+    throw badOption(where, 'the expression', given, "a string, such as '0 3 * * *', or { everyMs, startAt }");
+  const read = readOptions(`${where}: the interval`, given, { everyMs: true, startAt: true });
+  const everyMs = milliseconds(where, 'everyMs', read.everyMs, MIN_EVERY_MS);
+  if (everyMs > MAX_EVERY_MS) throw badOption(where, 'everyMs', everyMs, 'at most 3,650 days');
+  return { everyMs, startAt: read.startAt === undefined ? null : startOf(where, read.startAt) };
+}
+
+/** Unlike `runAt`, a start may well be in 1970, to align the occurrences. */
+function startOf(where: string, given: Date | number | string): number {
+  const isExact = given === 0 || (typeof given === 'string' && new Date(given).toJSON() === given);
+  const date = isExact ? new Date(given) : given;
+  if (date instanceof Date && date.getTime() < 0)
+    throw badOption(where, 'startAt', date.toJSON(), 'in 1970 or later');
+  return runAtOf(where, date, 'startAt');
+}
+
+/** Returns the stored form. It takes the place of a cron expression, so that every release can show it. */
+export function formatInterval({ everyMs, startAt }: IntervalSpec): string {
+  const [unit, ms] = Object.entries(UNIT_MS).find(([, each]) => everyMs % each === 0) as [string, number];
+  return `@every ${everyMs / ms}${unit}${startAt === null ? '' : ` from ${new Date(startAt).toISOString()}`}`;
+}
+
+/** Computes the occurrences of an interval. Each occurrence carries the start, so the group keeps a start that no declaration names. */
+export class IntervalCalendar implements Occurrences {
+  readonly #spec: IntervalSpec;
+  readonly #start: number;
+
+  constructor(spec: IntervalSpec, defaultStart = 0) {
+    this.#spec = spec;
+    this.#start = spec.startAt ?? defaultStart;
+  }
+
+  continuing(pending: Occurrence | null | undefined, now: number): Occurrences {
+    const hasStart = pending != null && pending[1] < 0;
+    return new IntervalCalendar(
+      this.#spec,
+      /* mark: interval-keeps-start */ hasStart ? -1 - pending[1] : now,
+    );
+  }
+
+  adopt(at: number): Occurrence {
+    return [at, -1 - this.#start];
+  }
+
+  /** Without `startAt`, there are also occurrences before the start, so that clocks which are set back do not stall the schedule. */
+  next(after: number): Occurrence {
+    const { everyMs, startAt } = this.#spec;
+    return this.adopt(
+      Math.max(/* mark: interval-rounds-down */ this.#roundDown(after) + everyMs, startAt ?? 0),
+    );
+  }
+
+  last(after: number, until: number): Occurrence | null {
+    return this.next(after)[0] > until ? null : this.adopt(this.#roundDown(until));
+  }
+
+  #roundDown(time: number): number {
+    const { everyMs } = this.#spec;
+    return this.#start + Math.floor((time - this.#start) / everyMs) * everyMs;
+  }
+}

@@ -1,0 +1,27 @@
+import { SmaltiError } from '@smalti/core';
+import type { CallOptions } from '../../calls/call-options.ts';
+import type { StoredKey } from '../../keys/stored-key.ts';
+
+/** The machine version that introduced each feature of schedules. */
+export const SINCE = {
+  overlap: 5,
+  'a stored schedule': 5,
+  'running a schedule by hand': 5,
+  'an interval schedule': 6,
+  'pausing or resuming a schedule': 6,
+} as const;
+
+export type Feature = keyof typeof SINCE;
+
+export function hasFeature({ client }: StoredKey, feature: Feature): boolean {
+  return (client.machineVersion?.() ?? SINCE[feature]) >= SINCE[feature];
+}
+
+/** A node of an older release can neither decode the newer operations nor compute an interval, so they must not be sent to it. */
+export async function demandFeature(at: StoredKey, feature: Feature, options: CallOptions): Promise<void> {
+  // This process may not know the active version yet.
+  await at.nothing(options);
+  if (hasFeature(at, feature)) return;
+  const text = `${at.where}: ${feature} needs version ${SINCE[feature]} of the state machine: upgrade all members first; see machineVersion in the status`;
+  throw new SmaltiError('REJECTED', text, { outcome: 'not-applied' });
+}

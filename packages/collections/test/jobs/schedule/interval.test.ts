@@ -1,0 +1,65 @@
+import { beforeAll, describe, expect, it } from 'vitest';
+import { warningsOf } from '../../locks/lock-bench.ts';
+import { Group, HOUR_MS, loadCron, MIDNIGHT, MINUTE_MS } from './group.ts';
+
+beforeAll(loadCron);
+
+const everyMs = 1.5 * MINUTE_MS;
+
+describe('a declared interval', () => {
+  it.each([
+    ['future', 4, [4, 5.5]],
+    ['year 1970', -MIDNIGHT / MINUTE_MS, [1.5, 3, 4.5]],
+    ['past', -2, [1, 2.5, 4, 5.5]],
+  ])('counts from a start in the %s, however it is written', async (_, minute, runs) => {
+    const group = new Group();
+    const startAt = new Date(MIDNIGHT + minute * MINUTE_MS);
+    const processes = [
+      group.start({ everyMs, startAt }),
+      group.start(`@every 90000ms from ${startAt.toJSON()}`),
+    ];
+    await group.until(5.9);
+    expect([group.runs, processes.map(warningsOf)]).toEqual([runs, ['', '']]);
+  });
+
+  it.each([
+    ['a restart', {}, [0, 1.5, 6, 7.5]],
+    ['a deploy that skips missed runs', { missed: 'skip' }, [0, 6, 7.5]],
+  ] as const)('keeps its default start through downtime and %s', async (_, options, offsets) => {
+    const [group, stop] = [new Group(), new AbortController()];
+    await group.until(1);
+    group.start({ everyMs }, { signal: stop.signal });
+    await group.until(3);
+    stop.abort();
+    await group.until(8.7);
+    group.start({ everyMs }, options);
+    await group.until(10.5);
+    const [first = 0] = group.runs;
+    expect(first).toBeCloseTo(2.5, 1);
+    expect(group.runs).toEqual(offsets.map((offset) => expect.closeTo(first + offset, 6)));
+  });
+
+  it('continues when the clocks are set back to before its default start', async () => {
+    const group = new Group(6 * HOUR_MS);
+    group.start({ everyMs });
+    const [first = 0] = await group.pass(2);
+    group.setClocks(0);
+    expect(await group.pass(2)).toEqual([expect.closeTo(first - 360 + 1.5, 6)]);
+  });
+
+  it('waits for machine version 6, while stored intervals and pauses are refused', async () => {
+    const group = new Group();
+    group.version = 5;
+    group.start('* * * * *');
+    await group.until(0.5);
+    const process = group.start({ everyMs, startAt: MIDNIGHT + 0.25 * MINUTE_MS });
+    const { schedules } = process.collections.queue('digests');
+    await expect(group.sim.complete(schedules.set('ada', { everyMs }, 1))).rejects.toThrow('needs version 6');
+    await expect(group.sim.complete(schedules.pause('ada'))).rejects.toThrow('needs version 6');
+    await group.until(2.5);
+    group.version = 6;
+    await group.until(5);
+    expect(group.runs).toEqual([1, 2, 3.25, 4.75]);
+    expect(warningsOf(process)).toContain('an interval schedule needs version 6');
+  });
+});
