@@ -19,8 +19,26 @@ export {
   latin1Of,
   varintBytes,
 } from './storage/values/latin1-bytes.ts';
+export {
+  type BatchPage,
+  type BatchView,
+  type CancelledPage,
+  decodeLinks,
+  MAX_BATCH_NAME_BYTES,
+  MAX_LINKED_JOBS_PER_PUT,
+  type MemberView,
+  type RunReference,
+} from './types/batches/views.ts';
 export { withFallbacks } from './types/fallbacks.ts';
-export { decodeJobNotes, type FailedAttemptView, MAX_TRACE_BYTES } from './types/jobs/job-notes.ts';
+export {
+  decodeJobNotes,
+  decodeSteps,
+  type FailedAttemptView,
+  MAX_STEP_NAME_BYTES,
+  MAX_STEP_RESULT_BYTES,
+  MAX_STEPS,
+  MAX_TRACE_BYTES,
+} from './types/jobs/job-notes.ts';
 export {
   effectiveTerms,
   type JobBackoff,

@@ -20,6 +20,8 @@ export interface TicketGrants {
   readonly put?: readonly string[];
   /** The job queues whose jobs the holder may take, finish and inspect. */
   readonly work?: readonly string[];
+  /** The batches of jobs that the holder may add to, wait for, read and cancel. Putting a job also needs `put` on its queue. */
+  readonly batch?: readonly string[];
   /** The rate limiters that the holder may use and reset. The holder chooses their rates, so this grant is for trusted services. */
   readonly limit?: readonly string[];
   /** The node ids under which the holder may join the group. */

@@ -1,6 +1,7 @@
 import { contentAt, type Database } from '../operation/database.ts';
 import { keysWithPrefix } from '../operation/system/keys-with-prefix.ts';
 import { expiryOf } from '../storage/values/item.ts';
+import { firstAlarm } from '../types/jobs/alarms.ts';
 import { firstDateAlarm } from '../types/jobs/job-dates.ts';
 import { queueKey } from '../types/jobs/queue-keys.ts';
 import { StoredQueue } from '../types/jobs/stored-queue.ts';
@@ -42,9 +43,11 @@ export function agendaOf(databases: Databases, system: Database, now: number, le
     const running = queue.part('running');
     for (const [id] of running.content?.walk() ?? []) leaseEnds.set(`${key} ${id}`, running.score(id) ?? 0);
     note(firstDelayedAt(queue, now));
+    note(queue.deadlines.next);
     if (queue.nextStart > now) note(queue.nextStart);
   }
   note(firstDateAlarm(system)?.at);
+  note(firstAlarm(system, 'batch')?.at);
   for (const [, queue] of queuesWith('schedule')) {
     const declared = declarationsOf(queue).length;
     const at = (scheduleRecordOf(queue)?.next?.[0] ?? Number.POSITIVE_INFINITY) + leadMs;

@@ -2,7 +2,7 @@ import type { Database } from '../operation/database.ts';
 import { keysWithPrefix } from '../operation/system/keys-with-prefix.ts';
 import { type QueuePart, queueKey } from '../types/jobs/queue-keys.ts';
 import { readSettings } from '../types/jobs/queue-settings.ts';
-import { StoredPart } from '../types/jobs/stored-part.ts';
+import { queuePart } from '../types/jobs/stored-part.ts';
 
 /** One page reads the settings of at most this many queues. A queue whose settings all have their defaults is not read. */
 const MAX_SETTINGS_EXAMINED = 5_000;
@@ -23,7 +23,7 @@ export function queuesNeedingAttention(system: Database, after: string | null, m
   for (const name of namesWith('dead')) if (dead.push(name) > most) break;
   let [examined, end] = [0, null as string | null];
   for (const name of namesWith('settings')) {
-    const { isPaused, pausedUntil } = readSettings(new StoredPart(system, 'settings', name));
+    const { isPaused, pausedUntil } = readSettings(queuePart(system, 'settings', name));
     if ((isPaused || pausedUntil > 0) && paused.push(name) > most) break;
     if (++examined < MAX_SETTINGS_EXAMINED) continue;
     end = name;

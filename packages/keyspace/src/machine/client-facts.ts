@@ -46,6 +46,7 @@ const USES_OTHER_NAMES: { readonly [Row in OperationRow as IfUsesOtherNames<Row>
   move: true,
   copyto: true,
   eval: true,
+  putlinked: true,
 };
 
 type MirroredOp = {

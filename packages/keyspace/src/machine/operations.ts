@@ -2,6 +2,7 @@ import { DecodeError } from '@smalti/core';
 import { atLeast, databaseNumber, type Field } from '../operation/fields.ts';
 import type { AnyOperation, CommandFacts, OperationCodec, Sent } from '../operation/operation.ts';
 import { type Latin1Reader, Latin1Writer, varintBytes } from '../storage/values/latin1-bytes.ts';
+import { batchCommands, batchQueries } from '../types/batches/operations.ts';
 import { fieldExpiryCommands, fieldExpiryQueries } from '../types/hashes/field-expiry.ts';
 import { hashCommands, hashQueries } from '../types/hashes/operations.ts';
 import { addCommands } from '../types/jobs/add.ts';
@@ -76,6 +77,7 @@ const commands = [
   ...takeCommands,
   ...settleCommands,
   ...controlCommands,
+  ...batchCommands,
   ...scheduleCommands,
   ...storedScheduleCommands,
   ...rateLimitCommands,
@@ -101,6 +103,7 @@ const queries = [
   ...waiterQueries,
   ...lockListingQueries,
   ...jobQueries,
+  ...batchQueries,
   ...scheduleQueries,
   ...storedScheduleQueries,
   ...rateLimitQueries,

@@ -20,21 +20,24 @@ const PLAIN_JOBS = {
 } as const;
 
 /**
- * Replaces each operation that adds jobs by `enqueue`, and draws the random part of their ids. A node does this for its callers, so
+ * Replaces the older operations that add jobs by `enqueue`, and draws the random part of all ids. A node does this for its callers, so
  * that the jobs of older clients get such ids too.
  */
 export function withRandomJobIds(command: KvCommand, random: Pick<Random, 'bytes'>): KvCommand {
   const convert = <Step extends KvStep>(step: Step): Step => {
     if (!addsJobs(step)) return step;
     const bytes = latin1Of(random.bytes(step.payloads.length * RANDOM_ID_BYTES), 0);
-    return { ...PLAIN_JOBS, ...step, op: 'enqueue', random: bytes };
+    return { ...PLAIN_JOBS, ...step, op: step.op === 'putlinked' ? step.op : 'enqueue', random: bytes };
   };
   if (command.op !== 'transaction') return convert(command);
   return command.steps.some(addsJobs) ? { ...command, steps: command.steps.map(convert) } : command;
 }
 
-function addsJobs(step: KvStep): step is Extract<KvStep, { op: 'putjobs' | 'addjobs' | 'enqueue' }> {
+function addsJobs(
+  step: KvStep,
+): step is Extract<KvStep, { op: 'putjobs' | 'addjobs' | 'enqueue' | 'putlinked' }> {
   return (
-    (step.op === 'putjobs' || step.op === 'addjobs' || step.op === 'enqueue') && step.payloads.length > 0
+    (step.op === 'putjobs' || step.op === 'addjobs' || step.op === 'enqueue' || step.op === 'putlinked') &&
+    step.payloads.length > 0
   );
 }

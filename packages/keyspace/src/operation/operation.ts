@@ -24,9 +24,9 @@ export type Priority = 'renewal' | 'completion' | 'normal';
  * How much of the memory reserve an operation may use. `draining` operations, by which workers and consumers empty a backlog, may use all of
  * it. `limited` operations may use only half, so that they cannot stop the draining. `counting` operations, whose keys often come from
  * requests, may use only a quarter, so that they cannot stop locks. The same holds for `bulk` operations, which the
- * leader sends on its own for any number of stored schedules.
+ * leader sends on its own for any number of stored schedules. The `steps` of jobs get three eighths, so that schedules cannot stop them, and they cannot stop locks.
  */
-export type Reserve = 'bulk' | 'counting' | 'limited' | 'draining';
+export type Reserve = 'bulk' | 'counting' | 'steps' | 'limited' | 'draining';
 
 /**
  * The facts about an operation that a client needs. A client must not load the rows, so `machine/client-facts.ts` repeats these facts, and

@@ -1,8 +1,8 @@
 /**
  * A right that a ticket can grant on a name. `read` and `write` apply to keys, `lock` to locks, `put` and `work` to job queues. `inspect`
- * applies to the counters of a job queue, and is included in both `put` and `work`. `limit` applies to rate limiters.
+ * applies to the counters of a job queue, and is included in both `put` and `work`. `limit` applies to rate limiters, and `batch` to batches of jobs.
  */
-export type Right = 'read' | 'write' | 'lock' | 'put' | 'work' | 'inspect' | 'limit';
+export type Right = 'read' | 'write' | 'lock' | 'put' | 'work' | 'inspect' | 'limit' | 'batch';
 
 /** The names that an operation uses, each with the right that it needs. `all` stands for an operation that can use any key. */
 export type Touches = readonly (readonly [right: Right, name: string])[] | 'all';

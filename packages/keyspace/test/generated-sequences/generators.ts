@@ -311,6 +311,8 @@ const addition = {
   payloads: texts,
 };
 
+const batch = record({ name: oneOf('a', 'a', 'b', 'b', ''), run: oneOf(0, 0, 0, 0, 0, 1) });
+
 const JOBS = {
   put: { name, delay, payloads: texts },
   putjobs: { name, delay, terms, payloads: texts },
@@ -322,6 +324,22 @@ const JOBS = {
     trace: text,
     random: oneOf('', 'a', 'abcd'.repeat(16), '\xff'.repeat(64)),
   },
+  putlinked: {
+    ...addition,
+    at: optional(groupTime),
+    replaces: oneOf(false, false, false, true),
+    trace: text,
+    random: oneOf('', 'abcd'.repeat(16)),
+    batch: optional(batch),
+    after: optional(batch),
+    runsAnyway: boolean,
+    startWithin: optional(delay),
+    startBy: optional(groupTime),
+  },
+  cancelbatch: { batch, before: optional(id), running: boolean },
+  getbatch: { batch, after: text, count },
+  listbatches: { before: optional(token), count },
+  savestep: { ...lease, step: text, result: text },
   failjob: { ...lease, delay, reason: text },
   canceljob: { name: leasedQueue, by: oneOf('id', 'dedupKey'), id: either(id, jobKey), running: boolean },
   drainjobs: { name, before: optional(id) },
@@ -473,7 +491,7 @@ export const FAMILIES: readonly (readonly [operations: Partial<Generators>, crea
   [STREAMS, ['xadd', 'xgroupadd', 'xreadgroup']],
   [LOCKS, ['lock']],
   [RATE_LIMITS, ['limit']],
-  [JOBS, ['addjobs', 'takejobs']],
+  [JOBS, ['addjobs', 'putlinked', 'takejobs']],
   [SCHEDULES, ['declare']],
   [STORED_SCHEDULES, ['setschedules', 'fireschedules']],
   [SCRIPTS, ['effects']],

@@ -16,7 +16,7 @@ const RESERVE_SHARE = 1 / 16;
 const MIN_RESERVE_BYTES = 4 * 1024 * 1024;
 
 /**
- * A row of the operation table names the first four kinds. The others are transactions: a `completing` one completes a job, and a
+ * A row of the operation table names the first five kinds. The others are transactions: a `completing` one completes a job, and a
  * `shrinking` one has not grown the state in a dry run.
  */
 type Kind = NonNullable<Demands['reserve']>['kind'] | 'completing' | 'shrinking';
@@ -25,6 +25,7 @@ type Kind = NonNullable<Demands['reserve']>['kind'] | 'completing' | 'shrinking'
 const SHARES: Readonly<Record<Kind, number>> = {
   bulk: /* mark: bulk-share */ 1 / 4,
   counting: 1 / 4,
+  steps: 3 / 8,
   limited: 1 / 2,
   draining: 1,
   completing: 1 / 2,

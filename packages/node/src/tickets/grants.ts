@@ -7,6 +7,7 @@ export const GRANTS = {
   lock: { kind: 'patterns', help: 'use these locks and elections' },
   put: { kind: 'patterns', help: 'add jobs to these queues' },
   work: { kind: 'patterns', help: 'take and finish the jobs of these queues' },
+  batch: { kind: 'patterns', help: 'add to, wait for, read and cancel these batches of jobs' },
   limit: { kind: 'patterns', help: 'use and reset these rate limiters' },
   join: { kind: 'patterns', help: 'join the group under these node ids' },
   queries: { kind: 'switch', help: 'send queries to a custom machine' },

@@ -19,11 +19,12 @@ const GRANTED_BY: { readonly [Needed in Right | 'join']?: readonly PatternGrant[
   put: ['put'],
   work: ['work'],
   inspect: ['put', 'work'],
+  batch: ['batch'],
   limit: ['limit'],
   join: ['join'],
 };
 /** The grants that allow their holder to send commands. */
-const WRITING: readonly PatternGrant[] = ['write', 'lock', 'put', 'work', 'limit'];
+const WRITING: readonly PatternGrant[] = ['write', 'lock', 'put', 'work', 'batch', 'limit'];
 
 /** A validated ticket. Every entry point that accepts tickets authorizes its calls here. */
 export class Ticket {

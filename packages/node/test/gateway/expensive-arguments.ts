@@ -8,6 +8,7 @@ export const BIG = 'big';
 
 const MIB = 1024 * 1024;
 const MAX = 2 ** 32 - 1;
+const BATCH = { name: 'b'.repeat(256), run: 0 };
 const TERMS = { attempts: 1, leaseMs: 1, maxLostLeases: 1 };
 
 export function memberName(index: number): string {
@@ -285,6 +286,32 @@ export function expensiveArguments(
         random: 'abcd'.repeat(length),
       },
     ],
+    putlinked: () => [
+      {
+        name,
+        delay: 0,
+        terms: TERMS,
+        extras: { priority: 1, keepResultMs: 1, timeLimitMs: 1, backoff: null },
+        dedupUntil: 'finished',
+        dedupMs: null,
+        keys: fresh().slice(0, 10_000),
+        dedupKeys: fresh().slice(0, 10_000),
+        payloads: fresh().slice(0, 10_000),
+        at: null,
+        replaces: false,
+        trace: 't'.repeat(1_024),
+        random: '',
+        batch: BATCH,
+        after: null,
+        runsAnyway: false,
+        startWithin: 1,
+        startBy: null,
+      },
+    ],
+    cancelbatch: () => [{ batch: BATCH, before: null, running: true }],
+    getbatch: () => [{ batch: BATCH, after: '', count: MAX }],
+    listbatches: () => [{ before: null, count: MAX }],
+    savestep: () => [{ ...job, step: 'step', result: long() }],
     failjob: () => [{ ...job, delay: 0, reason: long() }],
     canceljob: () => [{ name, by: 'dedupKey', id: long(), running: true }],
     drainjobs: () => [{ name, before: null }],

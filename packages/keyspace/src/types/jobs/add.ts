@@ -1,14 +1,16 @@
 import type { Database } from '../../operation/database.ts';
 import { atLeast, boolean, list, oneOf, optional, text, type ValueOf } from '../../operation/fields.ts';
 import { defineCommand } from '../../operation/operation.ts';
-import { error, type KvResult, type KvScored, NO } from '../../operation/result.ts';
+import { error, type KvError, type KvResult, type KvScored, NO } from '../../operation/result.ts';
 import { groupTimeOf } from '../../operation/system/calendar.ts';
 import { newToken } from '../../operation/system/token.ts';
 import { needs } from '../../operation/touches.ts';
+import type { Links } from '../batches/views.ts';
 import { FALLBACKS } from '../fallbacks.ts';
 import { DECLARED, DECLARED_KEY } from '../schedules/run-note.ts';
 import { encodeScored } from '../sorted-sets/member.ts';
 import { jobExtras, jobTerms, milliseconds, NAME_TOO_LONG } from './fields.ts';
+import type { Deadline } from './job-deadlines.ts';
 import { MAX_TRACE_BYTES, NO_NOTES } from './job-notes.ts';
 import { type JobTerms, MAX_JOB_KEY_BYTES, MAX_PRIORITY, NO_TERMS } from './job-options.ts';
 import { encodeJob, jobId, NO_HEADER, RANDOM_ID_BYTES, randomJobId } from './job-record.ts';
@@ -111,7 +113,7 @@ const additionFields = {
   payloads: list(text),
 };
 
-const enqueueFields = {
+export const enqueueFields = {
   ...additionFields,
   at: optional(milliseconds),
   replaces: boolean,
@@ -123,16 +125,37 @@ export type Addition = {
   readonly [Name in keyof typeof enqueueFields]: ValueOf<(typeof enqueueFields)[Name]>;
 };
 
-/** Adds jobs as `enqueue` describes. @param run see `JobNotes`. */
-export function addJobs(system: Database, command: Addition, run = ''): KvResult {
-  const { name, delay, terms, extras, dedupUntil, dedupMs, keys, dedupKeys, payloads } = command;
-  const { at, replaces, trace, random } = command;
+/** Returns the error for a value beyond its limit, or null. */
+export function additionError({
+  name,
+  extras,
+  keys,
+  dedupKeys,
+  trace,
+  random,
+  payloads,
+}: Addition): KvError | null {
   if (name.length > MAX_QUEUE_NAME_BYTES) return NAME_TOO_LONG;
   if (extras.priority > MAX_PRIORITY) return PRIORITY_TOO_HIGH;
   if ([keys, dedupKeys].some((all) => all.some((each) => each.length > MAX_JOB_KEY_BYTES)))
     return KEY_TOO_LONG;
   if (trace.length > MAX_TRACE_BYTES) return TRACE_TOO_LONG;
   if (random !== '' && random.length < payloads.length * RANDOM_ID_BYTES) return TOO_FEW_RANDOM_BYTES;
+  return null;
+}
+
+/** Adds jobs as `enqueue` and `putlinked` describe. @param run see `JobNotes`. */
+export function addJobs(
+  system: Database,
+  command: Addition,
+  run = '',
+  links: Links | null = null,
+  deadline: Deadline | null = null,
+): KvResult {
+  const { name, delay, terms, extras, dedupUntil, dedupMs, keys, dedupKeys, payloads } = command;
+  const { at, replaces, trace, random } = command;
+  const invalid = additionError(command);
+  if (invalid !== null) return invalid;
   const queue = new StoredQueue(system, name);
   const token = newToken(system, random === '' ? 1 : Math.max(1, payloads.length));
   const due = Math.max(
@@ -141,6 +164,7 @@ export function addJobs(system: Database, command: Addition, run = ''): KvResult
   );
   const shared = { ...NO_HEADER, isTracked: true, dedupEndsAtStart: dedupUntil === 'started', terms, extras };
   const sharedKey = isScheduled(system, queue) ? DECLARED_KEY : undefined;
+  const date = at !== null && delay === 0 ? at : 0;
   const members = payloads.map((payload, place): KvScored => {
     const newId = random === '' ? jobId(token, place) : randomJobId(token + place, random, place);
     const dedupKey = dedupKeys[place] ?? '';
@@ -154,14 +178,27 @@ export function addJobs(system: Database, command: Addition, run = ''): KvResult
       ...shared,
       key: sharedKey ?? keys[place] ?? '',
       dedupKey: dedupMs === null ? dedupKey : '',
+      isMember: replaced?.header.isMember ?? links?.batch != null,
+      hasAfter: replaced?.header.hasAfter ?? links?.after != null,
+      hasDeadline: deadline !== null,
     };
     const job = { id, token: 0, attempt: 0, header, payload };
-    if (replaced === null) queue.enqueue(job, due);
-    else queue.replace(replaced, job, due);
-    if (at !== null && delay === 0) queue.dates.add(id, at);
+    const isHeld = header.hasAfter && (replaced === null || queue.waitsForBatch(id));
+    if (links !== null) queue.links.add(id, links);
+    if (replaced !== null) queue.withdraw(replaced, job);
+    if (isHeld) queue.hold(job, due, date);
+    else queue.enqueue(job, due);
+    if (!isHeld && date > 0) queue.dates.add(id, date);
+    if (deadline !== null) queue.deadlines.add(id, deadline);
     if (trace !== '' || run !== '' || replaced !== null) queue.setNotes(id, { ...NO_NOTES, trace, run });
     return { member: id, score: 1, value: null };
   });
+  if (links !== null)
+    queue.links.countAdded(
+      name,
+      members.flatMap(({ member, score }) => (score === 1 ? member : [])),
+      links,
+    );
   return { kind: 'scored', key: null, members };
 }
 

@@ -11,23 +11,23 @@ import { encodeScored } from '../sorted-sets/member.ts';
  */
 
 /** Each kind of alarm has a sorted set in the system database, with the time of each queue's alarm as a score. */
-const ALARM_KEYS = { group: '#alarms', calendar: '#date-alarms' } as const;
+const ALARM_KEYS = { group: '#alarms', calendar: '#date-alarms', batch: '#batch-alarms' } as const;
 
-/** The time in which an alarm is set. Alarms in calendar time serve `JobDates`. */
-type TimeBase = keyof typeof ALARM_KEYS;
+/** Alarms in calendar time serve `JobDates`. The alarms of batches are in group time, and `tickBatches` handles them. */
+type AlarmKind = keyof typeof ALARM_KEYS;
 
 /** Alarms are rounded up to a multiple of this, so that all queues together cause at most four ticks a second. */
 export const ALARM_STEP_MS = 250;
 
 /** Returns the time of the queue's alarm, or infinity. */
-export function alarmOf(system: Database, name: string, base: TimeBase = 'group'): number {
-  const item = contentAt(system, ALARM_KEYS[base], 'zset')?.get(name);
+export function alarmOf(system: Database, name: string, kind: AlarmKind = 'group'): number {
+  const item = contentAt(system, ALARM_KEYS[kind], 'zset')?.get(name);
   return item === undefined ? Number.POSITIVE_INFINITY : decodeScore(textOf(item));
 }
 
 /** Infinity removes the alarm. */
-export function setAlarm(system: Database, name: string, at: number, base: TimeBase = 'group'): void {
-  system.change(ALARM_KEYS[base], 'zset', (alarms) => {
+export function setAlarm(system: Database, name: string, at: number, kind: AlarmKind = 'group'): void {
+  system.change(ALARM_KEYS[kind], 'zset', (alarms) => {
     if (Number.isFinite(at)) alarms.set(name, encodeScored(at, null));
     else alarms.delete(name);
     return OK;
@@ -36,8 +36,8 @@ export function setAlarm(system: Database, name: string, at: number, base: TimeB
 
 export function firstAlarm(
   system: Database,
-  base: TimeBase = 'group',
+  kind: AlarmKind = 'group',
 ): { readonly name: string; readonly at: number } | null {
-  const place = contentAt(system, ALARM_KEYS[base], 'zset')?.order.at(0)?.[0];
-  return place === undefined ? null : { name: memberAt(place), at: alarmOf(system, memberAt(place), base) };
+  const place = contentAt(system, ALARM_KEYS[kind], 'zset')?.order.at(0)?.[0];
+  return place === undefined ? null : { name: memberAt(place), at: alarmOf(system, memberAt(place), kind) };
 }

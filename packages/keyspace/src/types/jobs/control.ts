@@ -5,10 +5,11 @@ import { type KvResult, NO, YES } from '../../operation/result.ts';
 import { needs } from '../../operation/touches.ts';
 import type { Content } from '../../storage/entries/types.ts';
 import { textOf } from '../../storage/values/item.ts';
+import { orphanLinks } from '../batches/batch-ticks.ts';
 import { removeFromIndex } from '../schedules/due-index.ts';
 import { setAlarm } from './alarms.ts';
 import { milliseconds, NAME_TOO_LONG } from './fields.ts';
-import { MAX_JOBS_PER_ENTRY, MAX_MOVED_BYTES } from './job-options.ts';
+import { LINKED_JOB_WORK, MAX_JOBS_PER_ENTRY, MAX_MOVED_BYTES } from './job-options.ts';
 import { liveJob } from './queries.ts';
 import { MAX_QUEUE_NAME_BYTES, QUEUE_PARTS, type QueuePart, queueKey } from './queue-keys.ts';
 import { StoredQueue } from './stored-queue.ts';
@@ -22,12 +23,18 @@ const deadjobs = defineCommand({
   batches: false,
   fields: { name: text, ids: list(text), how: oneOf(['remove', 'revive']) },
   events: null,
-  // Requeuing copies each job.
+  // Requeuing copies each job with its steps.
   cost: ({ system }, { name, ids, how }) =>
     costAt(system, queueKey('dead', name), 'zset', (dead) => {
-      const bytes =
-        how === 'remove' ? 0 : ids.reduce((sum, id) => sum + textOf(dead.get(id) ?? '').length, 0);
-      return { work: ids.length * WRITE_WORK.zset + bytes / BYTES_PER_WORK, temporaryBytes: bytes };
+      const queue = new StoredQueue(system, name);
+      const bytesOf = (id: string) =>
+        textOf(dead.get(id) ?? '').length + (queue.notesOf(id).steps?.length ?? 0);
+      const bytes = how === 'remove' ? 0 : ids.reduce((sum, id) => sum + bytesOf(id), 0);
+      const linkWork = Math.min(ids.length, queue.part('links').size) * LINKED_JOB_WORK;
+      return {
+        work: ids.length * WRITE_WORK.zset + linkWork + bytes / BYTES_PER_WORK,
+        temporaryBytes: bytes,
+      };
     }),
   run({ system }, { name, ids, how }) {
     const { deadLetters } = new StoredQueue(system, name);
@@ -38,7 +45,7 @@ const deadjobs = defineCommand({
   },
 });
 
-/** `cancel` removes a waiting or delayed job. `retry` makes a delayed or dead job ready, unless the rate of its key allows no earlier start. The result is 1, or 0 for any other job. */
+/** `cancel` removes a waiting or delayed job. `retry` makes a delayed or dead job ready, unless it waits for a batch, or the rate of its key allows no earlier start. The result is 1, or 0 for any other job. */
 const changejob = defineCommand({
   op: 'changejob',
   number: 215,
@@ -57,6 +64,7 @@ const changejob = defineCommand({
     else if (
       how === 'retry' &&
       found.state === 'delayed' &&
+      !queue.waitsForBatch(id) &&
       (queue.throttledUntil(found.job) ?? 0) < found.due
     )
       queue.promote(found.job);
@@ -80,15 +88,18 @@ const canceljob = defineCommand({
   run({ system }, { name, by, id, running }) {
     const queue = new StoredQueue(system, name);
     const ids = by === 'id' ? [id] : [queue.dedup.holderOf(id), queue.dedup.startedWith(id)];
-    const cancelled = ids.filter((each) => {
-      const found = each === undefined ? null : liveJob(queue, each);
-      if (found?.state === 'running') return running && queue.cancelRunning(found.job);
-      if (found !== null) queue.cancel(found.job);
-      return found !== null;
-    });
+    const cancelled = ids.filter((each) => each !== undefined && cancelJob(queue, each, running));
     return { kind: 'integer', value: cancelled.length };
   },
 });
+
+/** Returns false if the job is not live, is already cancelled, or is running while `running` is not set. */
+export function cancelJob(queue: StoredQueue, id: string, running: boolean): boolean {
+  const found = liveJob(queue, id);
+  if (found?.state === 'running') return running && queue.cancelRunning(found.job);
+  if (found !== null) queue.cancel(found.job);
+  return found !== null;
+}
 
 /**
  * Cancels a bounded number of the waiting and delayed jobs whose ids are less than `before`. It starts with the newest, so that repeating it
@@ -127,7 +138,7 @@ const drainjobs = defineCommand({
 });
 
 /** Returns as many of the greatest ids below `before` as one command may handle. */
-function lastIds(content: Content | null, before: string | null): string[] {
+export function lastIds(content: Content | null, before: string | null): string[] {
   const ids: string[] = [];
   const end = (before === null ? content?.size : content?.rank(before)) ?? 0;
   for (const [id] of end === 0 ? [] : (content?.walk(end - 1, true) ?? []))
@@ -152,6 +163,7 @@ const deletequeue = defineCommand({
     // Callers that await a result observe this collection, and removing an absent collection would not wake them.
     queue.part('progress').set('', '');
     removeFromIndex(system, name);
+    orphanLinks(system, queue);
     for (const part of /* mark: deleted-parts */ parts) part.clear();
     setAlarm(system, name, Number.POSITIVE_INFINITY);
     queue.dates.setNextAlarm();

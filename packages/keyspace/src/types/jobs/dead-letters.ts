@@ -33,6 +33,7 @@ export class DeadLetters {
   remove(id: string): boolean {
     if (this.#dead.text(id) === undefined) return false;
     this.#queue.part('notes').delete(id);
+    if (this.#queue.part('links').size > 0) this.#queue.links.removed(id);
     this.#dead.delete(id);
     return true;
   }
@@ -45,7 +46,10 @@ export class DeadLetters {
     const { header, payload } = decodeDeadJob(found.value ?? '');
     if (header.dedupKey !== '' && /* mark: revived-key */ queue.dedup.claim(header.dedupKey, id, null) !== id)
       return false;
-    queue.enqueue({ id, token: 0, attempt: 0, header: { ...header, lostLeases: 0 }, payload }, queue.time);
+    const job = { id, token: 0, attempt: 0, header: { ...header, lostLeases: 0 }, payload };
+    if (header.isMember) queue.links.requeued(id);
+    if (header.hasAfter) queue.hold(job, queue.time, 0);
+    else queue.enqueue(job, queue.time);
     const notes = queue.notesOf(id);
     queue.setNotes(id, { ...notes, errors: [] });
     // A run that is requeued counts as requested by hand: it holds back later runs, and is not replaced by them.

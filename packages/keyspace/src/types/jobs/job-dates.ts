@@ -3,21 +3,11 @@ import { calendarTime, loggedLead } from '../../operation/system/calendar.ts';
 import { coarseExpiry } from '../../operation/system/coarse-expiry.ts';
 import { encodeScored } from '../sorted-sets/member.ts';
 import { ALARM_STEP_MS, alarmOf, firstAlarm, setAlarm } from './alarms.ts';
-import { MAX_JOBS_PER_ENTRY, MAX_MOVED_BYTES } from './job-options.ts';
+import type { MoveBudget } from './job-options.ts';
 import type { StoredPart } from './stored-part.ts';
 import type { StoredQueue } from './stored-queue.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
-
-/** The jobs, and the bytes of their records, that an entry may still move. */
-export interface MoveBudget {
-  jobs: number;
-  bytes: number;
-}
-
-export function moveBudget(): MoveBudget {
-  return { jobs: MAX_JOBS_PER_ENTRY, bytes: MAX_MOVED_BYTES };
-}
 
 /**
  * The dates of a queue's delayed jobs. A job's due time is its date plus the lead of group time over the calendar at its put. That is too
@@ -45,6 +35,11 @@ export class JobDates {
     return this.#groupTimeOf(this.#dates.score(id));
   }
 
+  /** Returns the group time at which a job is due whose put has computed `due` from `date`. A `date` of 0 stands for none. */
+  correctedDue(due: number, date: number): number {
+    return Math.min(due, this.#groupTimeOf(date || undefined));
+  }
+
   /** Records the date of a job that was just stored. */
   add(id: string, date: number): void {
     const [system, { name }] = [this.#system, this.#queue];
@@ -64,14 +59,14 @@ export class JobDates {
    * finds these jobs in order with all others. Returns false if the budget has left some.
    */
   applyDue(budget: MoveBudget): boolean {
-    for (let due = this.nextDue; due <= this.#system.time; due = this.nextDue, budget.jobs--) {
-      if (budget.jobs <= 0 || budget.bytes <= 0) return false;
+    for (let due = this.nextDue; due <= this.#system.time; due = this.nextDue) {
+      if (budget.isSpent) return false;
       const id = this.#dates.scoredAt(0)?.member ?? '';
       const delayed = this.#queue.part('delayed');
       const part = delayed.text(id) === undefined ? this.#queue.jobs : delayed;
       const found = part.scored(id);
       if (found !== undefined && due < found.score) part.set(id, encodeScored(due, found.value));
-      budget.bytes -= found?.value?.length ?? 0;
+      budget.charge(found?.value?.length);
       this.#dates.delete(id);
     }
     return true;

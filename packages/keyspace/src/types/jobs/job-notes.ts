@@ -18,25 +18,32 @@ export interface JobNotes {
   readonly run: string;
   /** The last failures, oldest first. */
   readonly errors: readonly FailedAttemptView[];
+  /** The recorded steps, from version 6: see {@link decodeSteps}. They come last, where clients of release 0.4.0 ignore them. */
+  readonly steps?: string;
 }
 
 export const NO_NOTES: JobNotes = Object.freeze({ trace: '', run: '', errors: Object.freeze([]) });
 
 export const MAX_TRACE_BYTES = 1_024;
+export const MAX_STEPS = 1_000;
+export const MAX_STEP_NAME_BYTES = 256;
+export const MAX_STEP_RESULT_BYTES = 256 * 1024;
+/** The limit on the names and results of all steps of a job. */
+export const MAX_STEPS_BYTES = 1024 * 1024;
 const MAX_ERRORS = 10;
 const MAX_ERROR_BYTES = 500;
 
 /** Returns an empty text if there is nothing to store. */
-export function encodeJobNotes({ trace, run, errors }: JobNotes): string {
-  if (trace === '' && run === '' && errors.length === 0) return '';
+export function encodeJobNotes({ trace, run, errors, steps = '' }: JobNotes): string {
+  if (trace === '' && run === '' && errors.length === 0 && steps === '') return '';
   const failures = errors.flatMap(({ attempt, time, reason }) => [attempt, time, reason]);
-  return packedText(trace, run, errors.length, ...failures);
+  return packedText(trace, run, errors.length, ...failures) + steps;
 }
 
 export function decodeJobNotes(text: string | null | undefined): JobNotes {
   if (!text) return NO_NOTES;
   const reader = new PackedReader(text);
-  return {
+  const notes = {
     trace: reader.text(),
     run: reader.text(),
     errors: Array.from({ length: reader.number() }, () => ({
@@ -45,6 +52,14 @@ export function decodeJobNotes(text: string | null | undefined): JobNotes {
       reason: reader.text(),
     })),
   };
+  return reader.isAtEnd ? notes : { ...notes, steps: reader.rest() };
+}
+
+/** Returns the result of each step by its name. */
+export function decodeSteps({ steps = '' }: JobNotes): Map<string, string> {
+  const results = new Map<string, string>();
+  for (const reader = new PackedReader(steps); !reader.isAtEnd; ) results.set(reader.text(), reader.text());
+  return results;
 }
 
 export function withError(notes: JobNotes, { attempt, time, reason }: FailedAttemptView): JobNotes {

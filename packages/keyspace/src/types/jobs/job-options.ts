@@ -69,3 +69,23 @@ export const MAX_PROGRESS_BYTES = 16 * 1024;
 export const MAX_JOBS_PER_ENTRY = 1_000;
 /** One command also stops moving jobs once it has copied this many bytes of payloads. */
 export const MAX_MOVED_BYTES = 16 * 1024 * 1024;
+/** The work of adding or requeuing a job that has links to batches or a deadline. */
+export const LINKED_JOB_WORK = 24;
+
+/** Limits the jobs, and the bytes of their records, that one entry moves. */
+export class MoveBudget {
+  #jobs = MAX_JOBS_PER_ENTRY;
+  #bytes = MAX_MOVED_BYTES;
+
+  get isSpent(): boolean {
+    return this.#jobs <= 0 || this.#bytes <= 0;
+  }
+
+  /** Counts one move. Returns false if the budget was already spent. */
+  charge(bytes = 0): boolean {
+    const { isSpent } = this;
+    this.#jobs--;
+    this.#bytes -= bytes;
+    return !isSpent;
+  }
+}

@@ -60,6 +60,13 @@ export interface JobHeader {
   /** Jobs with the same key share a concurrency limit. This field and `dedupKey` are empty if the job has no such key. */
   readonly key: string;
   readonly dedupKey: string;
+  /**
+   * True if the job is a member of a batch, was put to wait for one, or has a deadline for starting. The details are stored beside the
+   * record, and these flags spare other jobs the lookups. Older clients ignore the flags.
+   */
+  readonly isMember?: boolean;
+  readonly hasAfter?: boolean;
+  readonly hasDeadline?: boolean;
 }
 
 export const NO_HEADER: JobHeader = Object.freeze({
@@ -71,10 +78,15 @@ export const NO_HEADER: JobHeader = Object.freeze({
   extras: NO_EXTRAS,
   key: '',
   dedupKey: '',
+  isMember: false,
+  hasAfter: false,
+  hasDeadline: false,
 });
 
 /** The header starts with these flags. Each of the last four flags shows that an optional part of the header is present. */
 const [TRACKED, SLOT, DEDUP_ENDS_AT_START, COUNTS, KEYS, EXTRAS, BACKOFF] = [1, 2, 4, 8, 16, 32, 64];
+/** State machine version 6 added these flags. */
+const [MEMBER, AFTER, DEADLINE] = [128, 256, 512];
 const EMPTY_HEADER = '\0';
 
 export function encodeJobHeader(header: JobHeader): string {
@@ -83,6 +95,9 @@ export function encodeJobHeader(header: JobHeader): string {
   let flags = header.isTracked ? TRACKED : 0;
   if (header.hasSlot) flags |= SLOT;
   if (header.dedupEndsAtStart) flags |= DEDUP_ENDS_AT_START;
+  if (header.isMember) flags |= MEMBER;
+  if (header.hasAfter) flags |= AFTER;
+  if (header.hasDeadline) flags |= DEADLINE;
   let parts = '';
   const add = (flag: number, ...values: readonly (number | string)[]): void => {
     flags |= flag;
@@ -105,6 +120,9 @@ function readHeader(reader: PackedReader): JobHeader {
     isTracked: (flags & TRACKED) !== 0,
     hasSlot: (flags & SLOT) !== 0,
     dedupEndsAtStart: (flags & DEDUP_ENDS_AT_START) !== 0,
+    isMember: (flags & MEMBER) !== 0,
+    hasAfter: (flags & AFTER) !== 0,
+    hasDeadline: (flags & DEADLINE) !== 0,
     lostLeases: number(COUNTS),
     terms: { attempts: number(COUNTS), leaseMs: number(COUNTS), maxLostLeases: number(COUNTS) },
     key: text(),
@@ -194,6 +212,8 @@ function countIn(text: string, from: number): number {
 export interface TakenJob extends KvJob, JobHeader {
   /** The job's notes as they are stored, if it has any: see `decodeJobNotes`. */
   readonly notes?: string | null | undefined;
+  /** The job's links to batches, if it has any: see `decodeLinks`. */
+  readonly links?: string | null | undefined;
 }
 
 /** A lease that a take operation found to have expired. */
@@ -213,8 +233,9 @@ export interface TakenJobs {
 export function decodeTakenJobs(result: KvResult): TakenJobs {
   if (result.kind === 'jobs')
     return { jobs: result.jobs.map((job) => ({ ...job, ...NO_HEADER })), expired: [] };
-  const [taken, expired, , noted] = result.kind === 'results' ? result.results : [];
+  const [taken, expired, , noted, linked] = result.kind === 'results' ? result.results : [];
   const notes = noted?.kind === 'values' ? noted.values : [];
+  const links = linked?.kind === 'values' ? linked.values : [];
   return {
     jobs: (taken?.kind === 'jobs' ? taken.jobs : []).map(({ id, token, attempt, value }, at) => {
       const reader = new PackedReader(value);
@@ -224,6 +245,7 @@ export function decodeTakenJobs(result: KvResult): TakenJobs {
         attempt,
         value: reader.rest(),
         notes: notes[at],
+        links: links[at],
       });
     }),
     expired: (expired?.kind === 'scored' ? expired.members : []).flatMap((each) => {

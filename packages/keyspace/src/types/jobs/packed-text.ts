@@ -20,6 +20,10 @@ export class PackedReader {
     this.#at = from;
   }
 
+  get isAtEnd(): boolean {
+    return this.#at >= this.#text.length;
+  }
+
   number(): number {
     for (let [value, unit] = [0, 1]; ; unit *= 0x80) {
       const code = this.#text.charCodeAt(this.#at++) || 0;

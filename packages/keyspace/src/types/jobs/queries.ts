@@ -22,12 +22,12 @@ import {
 } from './views.ts';
 
 /** A page ends after this many bytes of payloads, results and errors. Its first job may be larger. */
-const MAX_PAGE_BYTES = 1024 * 1024;
+export const MAX_PAGE_BYTES = 1024 * 1024;
 const MAX_QUEUES_PER_PAGE = 100;
 /** The maximum number of delayed jobs to skip while searching for the oldest job that waits for a concurrency slot. */
 const MAX_PARKED_EXAMINED = 16;
 
-function json(value: unknown): KvResult {
+export function json(value: unknown): KvResult {
   return { kind: 'value', value: JSON.stringify(value) };
 }
 
@@ -52,7 +52,7 @@ interface Found {
   readonly payload: string | null;
 }
 
-function findJob(queue: StoredQueue, id: string): Found | null {
+export function findJob(queue: StoredQueue, id: string): Found | null {
   const found = (
     { attempt, header, payload }: JobRecord | DeadRecord,
     rest: Pick<JobView, 'state'> & Partial<JobView>,
@@ -61,6 +61,12 @@ function findJob(queue: StoredQueue, id: string): Found | null {
     const keepsResult = extras.keepResultMs > 0;
     const { errors } = queue.notesOf(id);
     const view = { id, attempt, lostLeases, priority: extras.priority, key, keepsResult, ...rest };
+    if (header.hasDeadline) view.startBy = queue.deadlines.of(id);
+    if (header.isMember || header.hasAfter) {
+      const { batch, after } = queue.links.of(id);
+      if (batch !== null) view.batch = batch;
+      if (after !== null && (rest.state === 'dead' || queue.waitsForBatch(id))) view.after = after;
+    }
     return { view: errors.length === 0 ? view : { ...view, errors }, payload };
   };
   const live = liveJob(queue, id);
@@ -69,7 +75,7 @@ function findJob(queue: StoredQueue, id: string): Found | null {
     return found(job, {
       state,
       progress: queue.part('progress').text(id),
-      ...(state === 'delayed' ? { at: Math.min(due, queue.dates.dueOf(id)) } : {}),
+      ...(state === 'delayed' && due !== PARKED ? { at: Math.min(due, queue.dates.dueOf(id)) } : {}),
       ...(queue.isCancelling(id) ? { isCancelling: true } : {}),
     });
   }
@@ -241,7 +247,7 @@ function viewOfQueue(system: Database, name: string): QueueView {
   const [running, parked] = [queue.part('running'), queue.part('delayed')];
   const later = (part: typeof jobs): number => part.countBelow(PARKED) - part.countBelow(time + 1);
   const leased = later(running);
-  const delayed = later(jobs) - leased + later(parked);
+  const delayed = later(jobs) - leased + parked.size - parked.countBelow(time + 1);
   return {
     name,
     waiting: jobs.size + queue.part('suspects').size - leased - delayed,

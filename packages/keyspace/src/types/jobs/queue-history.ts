@@ -4,7 +4,7 @@ import { decodeExpiry, encodeExpiry, memberAt } from '../../storage/entries/numb
 import { textOf } from '../../storage/values/item.ts';
 import type { JobRecord } from './job-record.ts';
 import { PackedReader, packedText } from './packed-text.ts';
-import { StoredPart } from './stored-part.ts';
+import { queuePart, type StoredPart } from './stored-part.ts';
 import { JOB_EVENT_TYPES, type JobEventView, type JobView, type QueueCounters } from './views.ts';
 
 /*
@@ -37,9 +37,9 @@ export class QueueHistory {
 
   constructor(system: Database, name: string) {
     this.#time = system.time;
-    this.#counters = new StoredPart(system, 'counters', name);
-    this.#events = new StoredPart(system, 'events', name);
-    this.#outcomes = new StoredPart(system, 'outcomes', name);
+    this.#counters = queuePart(system, 'counters', name);
+    this.#events = queuePart(system, 'events', name);
+    this.#outcomes = queuePart(system, 'outcomes', name);
   }
 
   get counters(): QueueCounters {

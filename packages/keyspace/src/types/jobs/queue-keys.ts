@@ -5,7 +5,7 @@ export const MAX_QUEUE_NAME_BYTES = MAX_COLLECTION_KEY_BYTES - 1;
 
 /**
  * A queue consists of these collections of the system database. The key of each is a letter and the queue's name. State machine version 3 has only
- * `jobs` and `dead`. Version 6 added `dueSince` and `dates`, and version 5 the others with a capital letter.
+ * `jobs` and `dead`. Version 6 added `dueSince`, `dates`, `deadlines` and `links`, and version 5 the others with a capital letter.
  */
 export const QUEUE_PARTS = {
   /** The record of every live job except those in `suspects`. `StoredQueue` explains the scores. */
@@ -16,12 +16,16 @@ export const QUEUE_PARTS = {
   dead: ['d', 'zset'],
   /** The ids of running jobs, by the end of their leases. */
   running: ['r', 'zset'],
-  /** The ids of delayed jobs that have a priority or need a concurrency slot of their key, by due time. */
+  /** The ids of delayed jobs that have a priority or need a concurrency slot of their key, by due time. A job that waits for a batch has the score infinity. */
   delayed: ['u', 'zset'],
   /** The ids of the waiting jobs whose score in `jobs` is not the time since which they are due, by that time. It does not affect their order. */
   dueSince: ['O', 'zset'],
   /** The ids of the jobs that were put for a date while there was a lead, by that date. See `JobDates`. */
   dates: ['A', 'zset'],
+  /** The ids of the jobs that must start by a time, by that time. See `JobDeadlines`. */
+  deadlines: ['D', 'zset'],
+  /** See `JobLinks`. */
+  links: ['L', 'hash'],
   /** See `KeySlots`. */
   slots: ['k', 'hash'],
   /** `DedupKeys` describes this collection and the next. */

@@ -3,9 +3,10 @@ import { OK } from '../../operation/result.ts';
 import { coarseExpiry } from '../../operation/system/coarse-expiry.ts';
 import { keysWithPrefix } from '../../operation/system/keys-with-prefix.ts';
 import { textOf } from '../../storage/values/item.ts';
+import { tickBatches } from '../batches/batch-ticks.ts';
 import { ALARM_STEP_MS, firstAlarm, setAlarm } from './alarms.ts';
-import { firstDateAlarm, moveBudget } from './job-dates.ts';
-import { MAX_JOBS_PER_ENTRY } from './job-options.ts';
+import { firstDateAlarm } from './job-dates.ts';
+import { MAX_JOBS_PER_ENTRY, MoveBudget } from './job-options.ts';
 import { jobsKey } from './queue-keys.ts';
 import { StoredQueue } from './stored-queue.ts';
 
@@ -33,26 +34,36 @@ function mustScan(system: Database): boolean {
 /** Returns the group time at which {@link tickQueues} has something to do, or null. */
 export function queueDeadline(system: Database, version: number): number | null {
   if (version >= 5 && mustScan(system)) return system.time;
-  const [alarm, dateAlarm] = [firstAlarm(system), firstDateAlarm(system)];
-  return dateAlarm === null ? (alarm?.at ?? null) : Math.min(dateAlarm.at, alarm?.at ?? dateAlarm.at);
+  let first: number | null = null;
+  for (const alarm of [firstAlarm(system), firstDateAlarm(system), firstAlarm(system, 'batch')])
+    if (alarm !== null && (first === null || alarm.at < first)) first = alarm.at;
+  return first;
 }
 
-/** Handles the alarms that are due: ends the delays of jobs whose date has come, removes the dead jobs that are no longer retained, and sets the next alarms. */
+/** Handles the alarms that are due, and sets the next ones. */
 export function tickQueues(system: Database): void {
   if (system.version < 5) return;
   if (mustScan(system)) scanQueues(system);
   applyDueDates(system);
-  for (let left = MAX_WORK_PER_TICK; left > 0; left--) {
+  expireJobs(system);
+  tickBatches(system);
+}
+
+/** Buries the jobs that have passed their deadlines, and removes the dead jobs that are no longer retained. */
+function expireJobs(system: Database): void {
+  const budget = new MoveBudget();
+  for (let left = MAX_WORK_PER_TICK; left > 0 && !budget.isSpent; left--) {
     const alarm = firstAlarm(system);
     if (alarm === null || alarm.at > system.time) return;
-    const queue = new StoredQueue(system, alarm.name);
+    const queue = new StoredQueue(system, alarm.name, budget);
+    queue.deadlines.buryLate(budget);
     left -= queue.deadLetters.trim(left);
     setNextAlarm(system, queue);
   }
 }
 
 function applyDueDates(system: Database): void {
-  for (const budget = moveBudget(); budget.jobs > 0 && budget.bytes > 0; budget.jobs--) {
+  for (const budget = new MoveBudget(); !budget.isSpent; budget.charge()) {
     const alarm = firstDateAlarm(system);
     if (alarm === null || alarm.at > system.time) return;
     const { dates } = new StoredQueue(system, alarm.name);

@@ -5,12 +5,23 @@ import { error, type KvResult, NO, YES } from '../../operation/result.ts';
 import { needs } from '../../operation/touches.ts';
 import { FALLBACKS } from '../fallbacks.ts';
 import { milliseconds } from './fields.ts';
-import { withError } from './job-notes.ts';
+import {
+  decodeSteps,
+  MAX_STEP_NAME_BYTES,
+  MAX_STEP_RESULT_BYTES,
+  MAX_STEPS,
+  MAX_STEPS_BYTES,
+  withError,
+} from './job-notes.ts';
 import { MAX_PROGRESS_BYTES, MAX_RESULT_BYTES } from './job-options.ts';
 import type { JobRecord } from './job-record.ts';
+import { packedText } from './packed-text.ts';
 import { StoredQueue } from './stored-queue.ts';
 
 const PROGRESS_TOO_LONG = error(`ERR the progress of a job has at most ${MAX_PROGRESS_BYTES} bytes`);
+const STEPS_TOO_LARGE = error(
+  `ERR a job has at most ${MAX_STEPS} steps of ${MAX_STEPS_BYTES} bytes in all, each with a name of ${MAX_STEP_NAME_BYTES} and a result of ${MAX_STEP_RESULT_BYTES} bytes`,
+);
 
 /** The fields that name a job's lease. */
 const lease = { name: text, id: text, token: atLeast(1, position) };
@@ -150,4 +161,30 @@ const progress = defineCommand({
   },
 });
 
-export const settleCommands = [settle, finish, failjob, bury, progress] as const;
+/** Stores the result of a step in the notes of a running job, unless the step has one. The result is 0 if `token` is no longer the job's fencing token. */
+const savestep = defineCommand({
+  op: 'savestep',
+  number: 253,
+  since: 6,
+  touches: needs('work'),
+  priority: () => 'completion',
+  reserve: () => 'steps',
+  step: false,
+  batches: false,
+  fields: { ...lease, step: text, result: text },
+  events: null,
+  run({ system }, { name, id, token, step, result }) {
+    const queue = new StoredQueue(system, name);
+    if (queue.held(id, token) === null) return NO;
+    const notes = queue.notesOf(id);
+    const recorded = decodeSteps(notes);
+    if (recorded.has(step)) return YES;
+    const steps = (notes.steps ?? '') + packedText(step, result);
+    const isTooLong = step.length > MAX_STEP_NAME_BYTES || result.length > MAX_STEP_RESULT_BYTES;
+    if (isTooLong || recorded.size >= MAX_STEPS || steps.length > MAX_STEPS_BYTES) return STEPS_TOO_LARGE;
+    queue.setNotes(id, { ...notes, steps });
+    return YES;
+  },
+});
+
+export const settleCommands = [settle, finish, failjob, bury, progress, savestep] as const;

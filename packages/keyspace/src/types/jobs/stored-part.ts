@@ -7,7 +7,7 @@ import { decodeScored } from '../sorted-sets/member.ts';
 import { QUEUE_PARTS, type QueuePart, queueKey } from './queue-keys.ts';
 
 /**
- * One collection of a queue. Calls inside {@link change} share one draft (writable copy) of the collection, so the methods for job state
+ * One collection of a queue or of a batch. Calls inside {@link change} share one draft (writable copy) of the collection, so the methods for job state
  * transitions can call each other. If nested calls had separate drafts of a small collection, the outer draft would overwrite the writes
  * to the inner draft.
  */
@@ -17,10 +17,10 @@ export class StoredPart {
   readonly #type: Type;
   #draft: Draft | null = null;
 
-  constructor(system: Database, part: QueuePart, name: string) {
+  constructor(system: Database, key: string, type: Type) {
     this.#system = system;
-    this.#key = queueKey(part, name);
-    this.#type = QUEUE_PARTS[part][1];
+    this.#key = key;
+    this.#type = type;
   }
 
   /** The collection's content. It may be null if the collection is empty, and must not be used after a write. */
@@ -92,4 +92,8 @@ export class StoredPart {
       return OK;
     });
   }
+}
+
+export function queuePart(system: Database, part: QueuePart, name: string): StoredPart {
+  return new StoredPart(system, queueKey(part, name), QUEUE_PARTS[part][1]);
 }

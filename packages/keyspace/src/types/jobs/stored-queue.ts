@@ -1,14 +1,17 @@
 import type { Database } from '../../operation/database.ts';
 import type { KvScored } from '../../operation/result.ts';
 import { coarseExpiry } from '../../operation/system/coarse-expiry.ts';
+import type { Hold } from '../batches/batch-run.ts';
+import { JobLinks } from '../batches/job-links.ts';
 import { RunLog } from '../schedules/run-log.ts';
 import { encodeScored } from '../sorted-sets/member.ts';
 import { ALARM_STEP_MS, alarmOf, setAlarm } from './alarms.ts';
 import { DeadLetters } from './dead-letters.ts';
 import { DedupKeys } from './dedup-keys.ts';
 import { JobDates } from './job-dates.ts';
+import { JobDeadlines } from './job-deadlines.ts';
 import { decodeJobNotes, encodeJobNotes, type JobNotes } from './job-notes.ts';
-import { MAX_JOBS_PER_ENTRY } from './job-options.ts';
+import { MoveBudget } from './job-options.ts';
 import { createdAt, decodeJob, encodeJob, type JobHeader, type JobRecord } from './job-record.ts';
 import { KeyRates } from './key-rates.ts';
 import { KeySlots } from './key-slots.ts';
@@ -16,7 +19,7 @@ import { QueueHistory } from './queue-history.ts';
 import type { QueuePart } from './queue-keys.ts';
 import { readSettings, type Settings, writeSettings } from './queue-settings.ts';
 import { RateLog } from './rate-log.ts';
-import { StoredPart } from './stored-part.ts';
+import { queuePart, type StoredPart } from './stored-part.ts';
 
 /** The score of a ready job is lower by this much for each level of priority. Group time stays below this constant until the year 2109. */
 export const PRIORITY_STEP = 2 ** 42;
@@ -52,9 +55,11 @@ export class StoredQueue {
   #dates: JobDates | undefined;
   #settings: Settings | undefined;
   #alarm: number | undefined;
-  #admissionsLeft = MAX_JOBS_PER_ENTRY;
+  #admissions: MoveBudget | undefined;
 
-  constructor(system: Database, name: string) {
+  /** @param budget is given by an operation on many queues, so that one limit covers the jobs that get a slot in any of them. */
+  constructor(system: Database, name: string, budget?: MoveBudget) {
+    this.#admissions = budget;
     this.time = system.time;
     this.#system = system;
     this.name = name;
@@ -62,7 +67,7 @@ export class StoredQueue {
   }
 
   part(part: QueuePart): StoredPart {
-    this.#parts[part] ??= new StoredPart(this.#system, part, this.name);
+    this.#parts[part] ??= queuePart(this.#system, part, this.name);
     return this.#parts[part];
   }
 
@@ -92,6 +97,14 @@ export class StoredQueue {
   get dates(): JobDates {
     this.#dates ??= new JobDates(this.#system, this);
     return this.#dates;
+  }
+
+  get deadlines(): JobDeadlines {
+    return new JobDeadlines(this.#system, this);
+  }
+
+  get links(): JobLinks {
+    return new JobLinks(this.#system, this.part('links'));
   }
 
   get deadLetters(): DeadLetters {
@@ -151,11 +164,16 @@ export class StoredQueue {
     return due === PARKED ? null : Math.max(due, this.settings.pausedUntil);
   }
 
-  /** The next time at which a delay or a lease ends, or at which a dead job must be removed. Infinity if there is none. */
+  /** The next time at which a delay or a lease ends, a deadline passes, or at which a dead job must be removed. Infinity if there is none. */
   get nextChange(): number {
     const nextIn = (part: StoredPart): number =>
       part.scoredAt(part.countBelow(this.time + 1))?.score ?? PARKED;
-    return Math.min(nextIn(this.jobs), nextIn(this.part('delayed')), this.deadLetters.nextTrim);
+    return Math.min(
+      nextIn(this.jobs),
+      nextIn(this.part('delayed')),
+      this.deadLetters.nextTrim,
+      this.deadlines.next,
+    );
   }
 
   /** Makes sure that the group logs a tick at or soon after the group time `at`. */
@@ -181,6 +199,15 @@ export class StoredQueue {
   /** Looks up a job in the `jobs` collection. */
   find(id: string): JobRecord | null {
     return recordOf(this.jobs.scored(id));
+  }
+
+  /** Returns true for a live or a dead job. */
+  has(id: string): boolean {
+    return (['jobs', 'suspects', 'dead'] as const).some((part) => this.part(part).text(id) !== undefined);
+  }
+
+  waitsForBatch(id: string): boolean {
+    return this.part('delayed').score(id) === PARKED;
   }
 
   /** Returns the job if `token` is the fencing token of its lease. */
@@ -232,6 +259,20 @@ export class StoredQueue {
     }
   }
 
+  /** Stores a job that waits for the batch in its links. It is delayed without an end, and has no place among the jobs of its key. */
+  hold(job: JobRecord, due: number, date: number): void {
+    this.#store(job, PARKED);
+    this.part('delayed').set(job.id, encodeScored(PARKED, null));
+    this.links.hold({ id: job.id, queue: this.name, due, date });
+  }
+
+  /** Ends a job's wait for a batch. The rest of its own delay still applies. */
+  release(job: JobRecord, { due, date }: Hold): void {
+    this.part('delayed').delete(job.id);
+    this.enqueue(job, Math.max(this.time, this.dates.correctedDue(due, date)));
+    this.dates.add(job.id, date);
+  }
+
   /** Ends the delay of a job. */
   promote(job: JobRecord): void {
     const delayed = this.part('delayed');
@@ -242,7 +283,8 @@ export class StoredQueue {
 
   /** Starts an attempt. The job may come from `jobs` or from `suspects`. */
   lease(job: JobRecord, token: number, leaseMs: number): JobRecord {
-    const leased = { ...job, token, attempt: job.attempt + 1 };
+    const started = job.header.hasDeadline ? this.deadlines.clear(job) : job;
+    const leased = { ...started, token, attempt: job.attempt + 1 };
     const { key, hasSlot, dedupKey, dedupEndsAtStart } = job.header;
     if (dedupEndsAtStart && dedupKey !== '') this.dedup.start(job, this.#system.version);
     /* mark: start-ends-wait */ this.#endWait(job);
@@ -337,6 +379,7 @@ export class StoredQueue {
     this.#remove(job);
     this.#record('completed', job, '');
     this.history.keepOutcome(job, 'completed', result);
+    if (job.header.isMember || job.header.hasAfter) this.links.completed(job.id, result);
     this.part('notes').delete(job.id);
   }
 
@@ -346,6 +389,7 @@ export class StoredQueue {
     this.#remove(job);
     this.#record('cancelled', job, '');
     this.history.keepOutcome(job, 'cancelled', null);
+    if (job.header.isMember || job.header.hasAfter) this.links.removed(job.id);
     this.part('notes').delete(job.id);
   }
 
@@ -376,12 +420,12 @@ export class StoredQueue {
     return isCancelled;
   }
 
-  /** Replaces a job that has not started by `next`, which has the same id and deduplication key. */
-  replace(job: JobRecord, next: JobRecord, due: number): void {
+  /** Takes a job that has not started out of all indexes. The caller then stores `next`, which has the same id and deduplication key. */
+  withdraw(job: JobRecord, next: JobRecord): void {
+    if (job.header.hasDeadline) this.deadlines.clear(job);
     this.#leaveWaitQueues(job);
     /* mark: replaced-job-frees-slot */ this.#releaseSlot(job);
     this.#endWait(job);
-    this.enqueue(next, due);
     const dropsResult = job.header.extras.keepResultMs > 0 && next.header.extras.keepResultMs === 0;
     if (!dropsResult || this.#system.version < 6) return;
     // No outcome will wake the callers that await the result. They also observe this collection.
@@ -394,7 +438,14 @@ export class StoredQueue {
     if (this.endIfCancelled(job)) return;
     const dead = { ...this.#remove(job), reason, error };
     this.#record('dead', job, reason);
+    if (job.header.isMember || job.header.hasAfter) this.links.died(job.id);
     this.deadLetters.add(job.id, dead);
+  }
+
+  /** Like {@link bury}, for a job that may be delayed, or wait for a batch or for another job. */
+  buryUnstarted(job: JobRecord, reason: string): void {
+    this.#leaveWaitQueues(job);
+    this.bury(job, reason, '');
   }
 
   get #keyRates(): KeyRates {
@@ -465,7 +516,7 @@ export class StoredQueue {
     // The next job enters its key's wait queue before the slot is released, so that no later job overtakes it.
     const next = job.header.dedupKey === '' ? null : this.dedup.end(job);
     if (next !== null) this.enqueue(this.find(next) as JobRecord, this.time);
-    return this.#releaseSlot(this.#endLease(job));
+    return this.#releaseSlot(this.#endLease(job.header.hasDeadline ? this.deadlines.clear(job) : job));
   }
 
   #releaseSlot(job: JobRecord): JobRecord {
@@ -481,13 +532,14 @@ export class StoredQueue {
    * next. Otherwise every window would move the key's whole backlog out of the wait queue and back.
    */
   #admitWaiting(key: string, freed: 0 | 1): void {
+    this.#admissions ??= new MoveBudget();
     let toFree = freed;
     do {
       const id = this.#slots.admitNext(key, this.#maxSlots(key), toFree);
       toFree = 0;
       if (id === null) return;
       this.enqueue(withHeader(this.find(id) as JobRecord, { hasSlot: true }), this.time);
-    } while (this.settings.keyRateLimit === 0 && this.#admissionsLeft-- > 0);
+    } while (this.settings.keyRateLimit === 0 && this.#admissions.charge());
   }
 
   #record(type: 'completed' | 'failed' | 'dead' | 'cancelled', job: JobRecord, reason: string): void {

@@ -7,10 +7,16 @@ import { newToken } from '../../operation/system/token.ts';
 import { needs } from '../../operation/touches.ts';
 import { FALLBACKS } from '../fallbacks.ts';
 import { jobTerms, milliseconds, TOO_MANY_IDS } from './fields.ts';
-import { moveBudget } from './job-dates.ts';
-import { effectiveTerms, type JobTerms, MAX_JOBS_PER_ENTRY, MAX_MOVED_BYTES } from './job-options.ts';
-import { encodeJobHeader, type JobRecord } from './job-record.ts';
+import {
+  effectiveTerms,
+  type JobTerms,
+  MAX_JOBS_PER_ENTRY,
+  MAX_MOVED_BYTES,
+  MoveBudget,
+} from './job-options.ts';
+import { encodeJobHeader, type JobHeader, type JobRecord } from './job-record.ts';
 import { queueKey } from './queue-keys.ts';
+import type { StoredPart } from './stored-part.ts';
 import { StoredQueue, withHeader } from './stored-queue.ts';
 
 /**
@@ -42,7 +48,8 @@ function leaseJobs(
   /* mark: reaps-leases */ forEachDue(queue, 'running', rules.reap);
   // Lease nothing while due jobs remain in `dates` or `delayed`, because one of them may take precedence by its date, its priority or its
   // key. The worker asks again at once.
-  if (!queue.dates.applyDue(moveBudget())) return [];
+  const budget = new MoveBudget();
+  if (!queue.dates.applyDue(budget)) return [];
   if (!forEachDue(queue, 'delayed', (job) => queue.promote(job))) return [];
   const { rate } = queue;
   const maxJobs = Math.min(
@@ -64,7 +71,8 @@ function leaseJobs(
   queue.batch(() => {
     for (let diverted = 0; isolated === null && leased.length < maxJobs && diverted < MAX_JOBS_PER_ENTRY; ) {
       const job = queue.firstDue();
-      if (job === null) break;
+      if (job === null || (job.header.hasDeadline && budget.isSpent)) break;
+      if (job.header.hasDeadline && queue.deadlines.buryIfLate(job, budget)) continue;
       if (queue.revokeExcessSlot(job) || rules.divert(job) || queue.throttle(job)) diverted++;
       else if (system.mayAnswer(1, job.payload.length + (notes?.text(job.id)?.length ?? 0))) lease(job);
       else break;
@@ -145,14 +153,17 @@ const takejobs = defineCommand({
   events: null,
   fallback: FALLBACKS.takejobs,
   run({ system }, { name, terms, count, suspect }) {
-    const [jobs, expired, notes] = takeJobs(system, new StoredQueue(system, name), terms, count, suspect);
-    return { kind: 'results', results: notes === undefined ? [jobs, expired] : [jobs, expired, NONE, notes] };
+    const [jobs, expired, ...notes] = takeJobs(system, new StoredQueue(system, name), terms, count, suspect);
+    return {
+      kind: 'results',
+      results: notes.length === 0 ? [jobs, expired] : [jobs, expired, NONE, ...notes],
+    };
   },
 });
 
 /**
  * Completes many jobs as `settle` does, and then takes further jobs, as specified by `next`, as `takejobs` does. The result is that of
- * `takejobs`, with the ids of the jobs whose fencing token was no longer valid as its third element.
+ * `takejobs`, with the ids of the jobs whose fencing token was no longer valid as its third element. A member of a batch completes with the result `undefined`.
  */
 const finishjobs = defineCommand({
   op: 'finishjobs',
@@ -179,7 +190,7 @@ const finishjobs = defineCommand({
       for (const [id, token] of leases) {
         const job = queue.held(id, token);
         if (job === null) lost.push(id);
-        else queue.complete(job, null);
+        else queue.complete(job, job.header.isMember ? '' : null);
       }
     });
     const [jobs, expired, ...notes] = next === null ? [NONE, NONE] : takeJobs(system, queue, ...next, false);
@@ -187,7 +198,7 @@ const finishjobs = defineCommand({
   },
 });
 
-/** Returns the leased jobs, the leases that were found expired, and the notes of the leased jobs if any has notes. */
+/** Returns the leased jobs, the leases that were found expired, and the notes and the links of the leased jobs, as far as any has them. */
 function takeJobs(
   system: Database,
   queue: StoredQueue,
@@ -223,13 +234,28 @@ function takeJobs(
     leaseMs: (job) => effectiveTerms(job.header.terms, terms).leaseMs,
     prepare: (job) => (job.header.isTracked ? job : withHeader(job, { isTracked: true })),
   });
-  const notes = queue.part('notes');
-  const values = notes.size === 0 ? [] : leased.map(({ id }) => notes.text(id) ?? null);
+  const [notes, links] = [textsOf(leased, queue.part('notes')), textsOf(leased, queue.part('links'))];
   return [
-    { kind: 'jobs', jobs: leased.map((job) => takenJob(job, encodeJobHeader(job.header))) },
+    {
+      kind: 'jobs',
+      jobs: leased.map((job) =>
+        takenJob(job, encodeJobHeader(job.header.isMember ? askingForResult(job.header) : job.header)),
+      ),
+    },
     { kind: 'scored', key: null, members: expired },
-    ...(values.some((each) => each !== null) ? [{ kind: 'values', values } as const] : []),
+    ...(links !== NONE ? [notes, links] : notes !== NONE ? [notes] : []),
   ];
+}
+
+/** Returns what a collection holds for each job; `NONE` if it holds nothing for any. */
+function textsOf(jobs: readonly JobRecord[], part: StoredPart): KvResult {
+  const values = part.size === 0 ? [] : jobs.map(({ id }) => part.text(id) ?? null);
+  return values.some((each) => each !== null) ? { kind: 'values', values } : NONE;
+}
+
+/** A batch keeps the results of its members, but workers of every release send a result only for a job with `keepResultMs`. */
+function askingForResult(header: JobHeader): JobHeader {
+  return { ...header, extras: { ...header.extras, keepResultMs: header.extras.keepResultMs || 1 } };
 }
 
 function takenJob({ id, token, attempt, payload }: JobRecord, header: string): KvJob {

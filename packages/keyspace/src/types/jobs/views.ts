@@ -1,3 +1,4 @@
+import type { RunReference } from '../batches/views.ts';
 import type { ScheduleRecord } from '../schedules/views.ts';
 
 /* The queries on queues answer with these objects as JSON. Their texts are latin1, like all stored texts, and their times are group time.
@@ -33,6 +34,12 @@ export interface JobView {
   readonly errors?: readonly FailedAttemptView[];
   /** Set for a running job that was cancelled. */
   readonly isCancelling?: boolean;
+  /** The run of which a live or dead job is a member. */
+  readonly batch?: RunReference;
+  /** The run for which a delayed job waits, or for which a dead job would wait if it were requeued. */
+  readonly after?: RunReference;
+  /** The job dies unless it is taken before this time. */
+  readonly startBy?: number;
 }
 
 export interface JobPage {

@@ -4,7 +4,7 @@ import { loggedLead } from '../../operation/system/calendar.ts';
 import { decodeScore, memberAt } from '../../storage/entries/number-text.ts';
 import { textOf } from '../../storage/values/item.ts';
 import { PackedReader, packedText } from '../jobs/packed-text.ts';
-import { StoredPart } from '../jobs/stored-part.ts';
+import { queuePart } from '../jobs/stored-part.ts';
 import { encodeScored } from '../sorted-sets/member.ts';
 import { type DueSchedule, MAX_SCHEDULES_PER_ENTRY, type StoredScheduleRecord } from './views.ts';
 
@@ -32,7 +32,7 @@ export interface DueSchedules {
 }
 
 export function storedRecordOf(system: Database, name: string, id: string): StoredScheduleRecord | null {
-  return JSON.parse(new StoredPart(system, 'timetable', name).text(id) ?? 'null');
+  return JSON.parse(queuePart(system, 'timetable', name).text(id) ?? 'null');
 }
 
 /** Sets the time at which a schedule is due. Null removes it from the index. */
@@ -55,7 +55,7 @@ export function dueSchedules(system: Database, now: number, most: number): DueSc
     const at = decodeScore(textOf(index?.get(memberAt(place)) ?? ''));
     if (at > now || due.length === most) return { due, nextAt: at, isSweeping };
     const [name, id] = namesIn(memberAt(place));
-    const bytes = new StoredPart(system, 'templates', name).text(id)?.length ?? 0;
+    const bytes = queuePart(system, 'templates', name).text(id)?.length ?? 0;
     due.push({ name, id, record: storedRecordOf(system, name, id), bytes });
   }
   return { due, nextAt: Number.POSITIVE_INFINITY, isSweeping };
@@ -89,7 +89,7 @@ export function sweep(system: Database): void {
  * schedules of all queues.
  */
 export function removeFromIndex(system: Database, name: string): void {
-  const { size, content } = new StoredPart(system, 'timetable', name);
+  const { size, content } = queuePart(system, 'timetable', name);
   if (size > MAX_SCHEDULES_PER_ENTRY) storeSweep(system, '');
   else for (const [id] of content?.walk() ?? []) setDue(system, name, id, null);
 }

@@ -1,0 +1,233 @@
+import type { Database } from '../../operation/database.ts';
+import { coarseExpiry } from '../../operation/system/coarse-expiry.ts';
+import { newToken } from '../../operation/system/token.ts';
+import { decodeExpiry, encodeExpiry } from '../../storage/entries/number-text.ts';
+import { setAlarm } from '../jobs/alarms.ts';
+import { createdAt } from '../jobs/job-record.ts';
+import { PackedReader, packedText } from '../jobs/packed-text.ts';
+import { StoredPart } from '../jobs/stored-part.ts';
+import type { BatchView, RunReference } from './views.ts';
+
+/** This hash has the newest run of each name. */
+const NAMES_KEY = '#batches';
+/** This hash has the record of each run, oldest first. */
+export const RUNS_KEY = '#batch-runs';
+const MEMBERS_PREFIX = '#batch-members';
+const HELD_PREFIX = '#batch-held';
+
+/** A run is kept this long after the last job that refers to it. */
+const KEEP_RUN_MS = 3_600_000;
+/** A result that would take the results of its run beyond this size is dropped. */
+const MAX_RUN_RESULT_BYTES = 64 * 1024 * 1024;
+
+/** The count to which each state of a member belongs. The order is the stored format. */
+const COUNT_OF = {
+  unfinished: 'unfinished',
+  completed: 'completed',
+  resultDropped: 'completed',
+  dead: 'failed',
+  cancelled: 'failed',
+} as const;
+export type MemberState = keyof typeof COUNT_OF;
+const MEMBER_STATES = Object.keys(COUNT_OF) as MemberState[];
+
+export interface Member {
+  readonly state: MemberState;
+  readonly queue: string;
+  readonly result: string;
+}
+
+export interface Hold {
+  readonly id: string;
+  readonly queue: string;
+  /** The job is not due before this group time, even if it is released earlier. */
+  readonly due: number;
+  /** The date from which `due` was computed, or 0. */
+  readonly date: number;
+}
+
+/** A run's record. The properties are stored in this order. */
+function decodeRun(text: string) {
+  const reader = new PackedReader(text);
+  return {
+    name: reader.text(),
+    unfinished: reader.number(),
+    completed: reader.number(),
+    failed: reader.number(),
+    /** The number of live and dead jobs whose links name the run. */
+    references: reader.number(),
+    resultBytes: reader.number(),
+    /** 1 once a held job was released or has died, or the run was cancelled. */
+    isDecided: reader.number(),
+    /** 1 while the held jobs of a cancelled run are being removed. */
+    isCancelling: reader.number(),
+  };
+}
+
+type RunRecord = ReturnType<typeof decodeRun>;
+
+/**
+ * One run of a batch: its members, their counts, and the jobs that wait for it. Every method takes constant work, and none changes a job.
+ * It only sets the run's alarm, and a later tick releases the held jobs. So a transaction can complete the last member and add further
+ * ones. An instance caches nothing, because one operation may reach a run through several jobs.
+ */
+export class BatchRun {
+  readonly id: number;
+  readonly members: StoredPart;
+  readonly #system: Database;
+  readonly #field: string;
+  readonly #runs: StoredPart;
+  readonly #held: StoredPart;
+
+  constructor(system: Database, id: number) {
+    this.id = id;
+    this.#system = system;
+    this.#field = encodeExpiry(id);
+    this.#runs = new StoredPart(system, RUNS_KEY, 'hash');
+    this.members = new StoredPart(system, MEMBERS_PREFIX + this.#field, 'hash');
+    this.#held = new StoredPart(system, HELD_PREFIX + this.#field, 'hash');
+  }
+
+  /** @param field names the run in {@link RUNS_KEY}, and in its alarm. */
+  static at(system: Database, field: string): BatchRun {
+    return new BatchRun(system, Number(decodeExpiry(field, 0)));
+  }
+
+  /** Tickets grant names, so a run of another batch is not found. */
+  static find(system: Database, { name, run }: RunReference): BatchRun | null {
+    const found = new BatchRun(system, run || Number(namesOf(system).text(name) ?? 0));
+    return name !== '' && found.record.name === name ? found : null;
+  }
+
+  static start(system: Database, name: string): BatchRun {
+    const run = new BatchRun(system, newToken(system));
+    namesOf(system).set(name, String(run.id));
+    run.#update((record) => {
+      record.name = name;
+    });
+    return run;
+  }
+
+  get record(): RunRecord {
+    return decodeRun(this.#runs.text(this.#field) ?? '');
+  }
+
+  /** True if the next member that is put by name starts a new run. */
+  get hasEnded(): boolean {
+    const { isDecided, unfinished } = this.record;
+    return isDecided === 1 && unfinished === 0;
+  }
+
+  get view(): BatchView {
+    const { name, unfinished, completed, failed } = this.record;
+    const bytesOf = (prefix: string): number => this.#system.memoryOf(prefix + this.#field) ?? 0;
+    return {
+      name,
+      run: this.id,
+      createdAt: createdAt(this.#field),
+      unfinished,
+      completed,
+      failed,
+      held: this.#held.size,
+      hasEnded: this.hasEnded,
+      bytes: bytesOf(MEMBERS_PREFIX) + bytesOf(HELD_PREFIX),
+    };
+  }
+
+  /** The held job that was put first. */
+  get firstHold(): Hold | null {
+    const id = this.#held.content?.at(0)?.[0];
+    if (id === undefined) return null;
+    const reader = new PackedReader(this.#held.text(id) ?? '');
+    return { id, queue: reader.text(), due: reader.number(), date: reader.number() };
+  }
+
+  member(id: string): Member {
+    const reader = new PackedReader(this.members.text(id) ?? '');
+    return {
+      state: MEMBER_STATES[reader.number()] as MemberState,
+      queue: reader.text(),
+      result: reader.rest(),
+    };
+  }
+
+  /** Adds unfinished members, each of which refers to the run. */
+  addMembers(queue: string, ids: readonly string[]): void {
+    const text = packedText(MEMBER_STATES.indexOf('unfinished'), queue);
+    this.members.change((members) => members.setAll(ids.map((id) => [id, text])));
+    this.#update((record) => {
+      record.unfinished += ids.length;
+      record.references += ids.length;
+    });
+  }
+
+  /** @param references is added to the number of references. */
+  moveMember(id: string, state: MemberState, references: 0 | -1, result = ''): void {
+    const before = this.member(id);
+    this.#update((record) => {
+      const fits = record.resultBytes + result.length <= MAX_RUN_RESULT_BYTES;
+      const head = packedText(MEMBER_STATES.indexOf(fits ? state : 'resultDropped'), before.queue);
+      this.members.set(id, fits ? head + result : head);
+      if (fits) record.resultBytes += result.length;
+      record[COUNT_OF[before.state]]--;
+      record[COUNT_OF[state]]++;
+      record.references += references;
+    });
+  }
+
+  addReferences(count: number): void {
+    this.#update((record) => {
+      record.references += count;
+    });
+  }
+
+  hold({ id, queue, due, date }: Hold): void {
+    this.#held.set(id, packedText(queue, due, date));
+    if (this.#held.size === 1) this.renewAlarm();
+  }
+
+  /** Does nothing if the job is not held. @param decides is true if the job is released or has died. */
+  endHold(id: string, decides: boolean): void {
+    if (this.#held.text(id) === undefined) return;
+    this.#held.delete(id);
+    this.#update((record) => {
+      if (decides) record.isDecided = 1;
+      if (this.#held.size === 0) record.isCancelling = 0;
+    });
+  }
+
+  /** From now on, the run cancels the jobs that it holds, until none is left. */
+  cancel(): void {
+    this.#update((record) => {
+      record.isDecided = 1;
+      record.isCancelling = Number(this.#held.size > 0);
+    });
+  }
+
+  remove(): void {
+    const [names, { name }] = [namesOf(this.#system), this.record];
+    if (names.text(name) === String(this.id)) names.delete(name);
+    this.members.clear();
+    this.#runs.delete(this.#field);
+    setAlarm(this.#system, this.#field, Number.POSITIVE_INFINITY, 'batch');
+  }
+
+  /** The alarm is due at once if held jobs can be decided. A run without references has an alarm for its removal. Other runs have none. */
+  renewAlarm({ unfinished, isCancelling, references } = this.record): void {
+    const { time } = this.#system;
+    const canDecide = (unfinished === 0 || isCancelling === 1) && this.#held.size > 0;
+    const removal = references === 0 ? coarseExpiry(time + KEEP_RUN_MS) : Number.POSITIVE_INFINITY;
+    setAlarm(this.#system, this.#field, canDecide ? time : removal, 'batch');
+  }
+
+  #update(change: (record: RunRecord) => void): void {
+    const { record } = this;
+    change(record);
+    this.#runs.set(this.#field, packedText(...Object.values(record)));
+    this.renewAlarm(record);
+  }
+}
+
+function namesOf(system: Database): StoredPart {
+  return new StoredPart(system, NAMES_KEY, 'hash');
+}

@@ -1,0 +1,100 @@
+import type { Database } from '../../operation/database.ts';
+import { boolean, natural, optional, position, text } from '../../operation/fields.ts';
+import { defineCommand, defineQuery } from '../../operation/operation.ts';
+import { type Touches, touchesAll } from '../../operation/touches.ts';
+import { encodeExpiry } from '../../storage/entries/number-text.ts';
+import { cancelJob, lastIds } from '../jobs/control.ts';
+import { MAX_JOBS_PER_ENTRY, MoveBudget } from '../jobs/job-options.ts';
+import { findJob, json, MAX_PAGE_BYTES } from '../jobs/queries.ts';
+import { StoredPart } from '../jobs/stored-part.ts';
+import { StoredQueue } from '../jobs/stored-queue.ts';
+import { BatchRun, RUNS_KEY } from './batch-run.ts';
+import { decideHeldJobs } from './batch-ticks.ts';
+import { putlinked, runReference } from './linked-put.ts';
+import type { BatchPage, CancelledPage, MemberView, RunReference } from './views.ts';
+
+const touchesBatch = ({ batch }: { readonly batch: RunReference }): Touches => [['batch', batch.name]];
+
+/**
+ * Cancels a bounded number of a run's jobs: first those that it holds, and then the members whose ids are less than `before`, newest first.
+ * A running member is cancelled only if `running` is set. The result is a `CancelledPage`.
+ */
+const cancelbatch = defineCommand({
+  op: 'cancelbatch',
+  number: 250,
+  since: 6,
+  touches: touchesBatch,
+  step: false,
+  batches: false,
+  fields: { batch: runReference, before: optional(text), running: boolean },
+  events: null,
+  run({ system }, { batch, before, running }) {
+    const run = BatchRun.find(system, batch);
+    if (run === null) return json({ cancelled: 0, next: null } satisfies CancelledPage);
+    const budget = new MoveBudget();
+    run.cancel();
+    let [cancelled, cursor] = [decideHeldJobs(system, run, budget), before];
+    for (const id of lastIds(run.members.content, before)) {
+      if (budget.isSpent) break;
+      cursor = id;
+      const queue = new StoredQueue(system, run.member(id).queue, budget);
+      budget.charge(queue.jobs.text(id)?.length);
+      if (cancelJob(queue, id, running)) cancelled++;
+    }
+    const next = budget.isSpent ? { run: run.id, before: cursor } : null;
+    return json({ cancelled, next } satisfies CancelledPage);
+  },
+});
+
+/** Returns a `BatchPage` with up to `count` members after the id `after`, in the order of their puts. It is null if the run does not exist. */
+const getbatch = defineQuery({
+  op: 'getbatch',
+  number: 251,
+  since: 6,
+  touches: touchesBatch,
+  step: false,
+  fields: { batch: runReference, after: text, count: natural },
+  run({ system }, { batch, after, count }) {
+    const run = BatchRun.find(system, batch);
+    if (run === null) return json(null);
+    const { content } = run.members;
+    const members: MemberView[] = [];
+    const page = (next: string | null) => json({ batch: run.view, members, next } satisfies BatchPage);
+    let bytes = 0;
+    for (const [id] of content?.walk(content.rank(`${after}\0`)) ?? []) {
+      if (members.length >= Math.min(count, MAX_JOBS_PER_ENTRY) || bytes >= MAX_PAGE_BYTES)
+        return page(members.at(-1)?.id ?? after);
+      const member = viewOfMember(system, run, id);
+      members.push(member);
+      bytes += member.queue.length + (member.result ?? member.reason ?? '').length;
+    }
+    return page(null);
+  },
+});
+
+function viewOfMember(system: Database, run: BatchRun, id: string): MemberView {
+  const { state, queue, result } = run.member(id);
+  if (state === 'completed') return { id, queue, state, result };
+  if (state === 'resultDropped') return { id, queue, state: 'completed' };
+  const view = findJob(new StoredQueue(system, queue), id)?.view;
+  const shown = state === 'unfinished' ? (view?.state ?? 'cancelled') : state;
+  return { id, queue, state: shown, reason: view?.reason, after: view?.after };
+}
+
+/** Returns the `BatchView`s of up to `count` runs that started before the run `before`, newest first. */
+const listbatches = defineQuery({
+  op: 'listbatches',
+  number: 252,
+  since: 6,
+  touches: touchesAll,
+  step: false,
+  fields: { before: optional(position), count: natural },
+  run({ system }, { before, count }) {
+    const { content } = new StoredPart(system, RUNS_KEY, 'hash');
+    const fields = lastIds(content, before === null ? null : encodeExpiry(before)).slice(0, count);
+    return json(fields.map((field) => BatchRun.at(system, field).view));
+  },
+});
+
+export const batchCommands = [putlinked, cancelbatch] as const;
+export const batchQueries = [getbatch, listbatches] as const;
