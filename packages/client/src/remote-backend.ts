@@ -24,6 +24,7 @@ const CROWDED_SUBSCRIPTIONS = 0.75 * MAX_SUBSCRIPTIONS;
 /** Returns the backend on which the typed API of a client runs. */
 export function remoteBackend(connection: Connection): RemoteBackend {
   const { link, subscriptions, mirrors, platform } = connection;
+  const explain = (error: SmaltiError) => explainOldNode(error, link.machineVersion);
   const read = async (
     query: KvQuery,
     consistency: ReadConsistency,
@@ -33,14 +34,14 @@ export function remoteBackend(connection: Connection): RemoteBackend {
     (
       await connection
         .read({ query: encode(query), conditions }, consistency, { operation: query }, options)
-        .catch(explainOldNode)
+        .catch(explain)
     ).answer;
   return {
     async execute(command, options) {
       const kind = /* mark: is-renewal */ isRenewal(command) ? 'renewal' : 'write';
       const { answer } = await connection
         .call({ kind, payload: encode(command), operation: command }, options)
-        .catch(explainOldNode);
+        .catch(explain);
       return placedOf(answer);
     },
     downgrades: true,
@@ -85,11 +86,11 @@ export function remoteBackend(connection: Connection): RemoteBackend {
   };
 }
 
-/** Rethrows an error. A node of release 0.3.0 cannot decode the operations of later versions, so it cannot name the version that they need. */
-function explainOldNode(error: SmaltiError): never {
+/** Rethrows an error. A node of an older release cannot decode the operations of later versions, so it cannot name the version that they need. */
+function explainOldNode(error: SmaltiError, activeVersion: number): never {
   const [, op] = error?.code === 'ENCODING' ? (/unknown operation (\w+)$/.exec(error.message) ?? []) : [];
   if (op === undefined) throw error;
-  const text = `${op} needs version 5 of the state machine: upgrade all members first; see machineVersion in the status`;
+  const text = `${op} needs version ${Math.max(5, activeVersion + 1)} of the state machine, or a later one: upgrade all members first; see machineVersion in the status`;
   throw new SmaltiError('REJECTED', text, { outcome: error.outcome, cause: error });
 }
 

@@ -34,6 +34,7 @@ export {
 export type { KeyspaceClient, TopicListener, TopicPort } from './backend/keyspace-client.ts';
 export type { Placed } from './calls/results.ts';
 export { Collections } from './facade/collections.ts';
+export { Batch } from './jobs/model/batch.ts';
 export { UnrecoverableError } from './jobs/model/job-error.ts';
 export { DeadJobs } from './jobs/queue/dead-jobs.ts';
 export { WorkQueue } from './jobs/queue/work-queue.ts';

@@ -5,10 +5,12 @@ export type { CallOptions, ReadConsistency, ReadOptions } from './calls/call-opt
 export type { Changed, Condition, Exchanged, Seen } from './calls/results.ts';
 export type { Name } from './calls/stored-text.ts';
 export type { CloseOptions, Collections } from './facade/collections.ts';
+export type { Batch, BatchCancelled, BatchMember, BatchOptions, BatchStatus } from './jobs/model/batch.ts';
 export type { JobError } from './jobs/model/job-error.ts';
 export type { FailedAttempt, JobInfo, JobState, JobStatus } from './jobs/model/job-info.ts';
 export type {
   Backoff,
+  CancelOptions,
   JobKey,
   JobOptions,
   ProducerOptions,
@@ -25,7 +27,7 @@ export type {
 export type { QueueStats } from './jobs/model/queue-stats.ts';
 export type { ResultOptions } from './jobs/model/result-waiters.ts';
 export type { JobTelemetry, TraceContext } from './jobs/model/tracing.ts';
-export type { CancelOptions, Drained, JobReference } from './jobs/queue/control.ts';
+export type { Drained, JobReference } from './jobs/queue/control.ts';
 export type { DeadJob, DeadJobs } from './jobs/queue/dead-jobs.ts';
 export type { JobEvent, JobEventOptions, JobEventsLagged } from './jobs/queue/events.ts';
 export type { WorkQueue } from './jobs/queue/work-queue.ts';

@@ -37,6 +37,7 @@ function objectsOf(smalti: Collections) {
     priorityQueue: smalti.priorityQueue<string>('sorted'),
     queue,
     dead: queue.dead,
+    batch: smalti.batch('batch'),
     schedules: queue.schedules,
     rateLimiter: smalti.rateLimiter('limiter', rate),
     topic: smalti.topic<string>('topic'),
@@ -113,6 +114,7 @@ const CALLS: { readonly [Name in keyof Objects]: Calls<Objects[Name]> } = {
     queue: ['a', { ...values, backoff, telemetry }],
     queues: [read],
     schedule: ['a', { everyMs: 86_400_000 }, noop, { signal, backoff }],
+    batch: ['a', { run: 1 }],
     runSchedule: ['a', call],
     unschedule: ['a', call],
     schedules: [read],
@@ -229,6 +231,7 @@ const CALLS: { readonly [Name in keyof Objects]: Calls<Objects[Name]> } = {
   rateLimiter: { consume: ['k', call], refund: ['k', call], reset: ['k', call], get: ['k', read] },
   topic: { publish: ['v', call], subscribe: [call] },
   lock: { acquire: [call], tryAcquire: [call], run: [noop, call], holders: [read] },
+  batch: { status: [read], members: [read], cancel: [call] },
   job: { done: [call], retry: [100, call], extend: [call] },
   // These two take objects of the API itself, which the test replaces as a whole.
   tx: { on: [whole({})], done: [whole({} as Untyped), 'v'] },

@@ -1,5 +1,6 @@
 import { type Cursor, type ErrorCode, SmaltiError } from '@smalti/core';
 import { type KvCondition, type KvResult, type KvScored, OUT_OF_MEMORY } from '@smalti/keyspace/wire';
+import { toText } from './stored-text.ts';
 
 /** A result, with the log position at which it was computed. */
 export interface Placed {
@@ -48,7 +49,7 @@ export function checked(result: KvResult, where: string): KvResult {
     );
   }
   const hasWrongType = isWrongType(result);
-  const text = hasWrongType ? 'the name is in use by another type of collection' : result.message;
+  const text = hasWrongType ? 'the name is in use by another type of collection' : toText(result.message);
   const reason = hasWrongType ? 'wrong-type' : 'refused';
   throw new SmaltiError('REJECTED', `${where}: ${text}`, { outcome: 'not-applied', details: { reason } });
 }

@@ -4,6 +4,7 @@ import { CALL_OPTIONS, type CallOptions, type ReadOptions } from '../calls/call-
 import { checkFunction, readOptions, wholeNumber } from '../calls/option-checks.ts';
 import type { Changed } from '../calls/results.ts';
 import { type Name, toStored, toText } from '../calls/stored-text.ts';
+import { Batch, type BatchOptions, runReferenceOf } from '../jobs/model/batch.ts';
 import { WORK_QUEUE_OPTIONS, type WorkQueueOptions } from '../jobs/model/job-options.ts';
 import type { PutResult } from '../jobs/model/put.ts';
 import { type QueueStats, queueViews, statsOf } from '../jobs/model/queue-stats.ts';
@@ -220,6 +221,24 @@ export class Collections {
     const make = (client: Backend, read: WorkQueueOptions<V>) =>
       new WorkQueue<V, R>(client, name, read, this.#workers);
     return this.#handle('queue', name, options, WORK_QUEUE_OPTIONS, make);
+  }
+
+  /**
+   * Returns a batch of jobs, to read or cancel it. The option `batch` of `put` creates a batch.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * await smalti.queue('images').putAll(['a.png', 'b.png'], { batch: 'album-17' });
+   * await smalti.queue('albums').put(17, { after: 'album-17' });
+   * console.log(await smalti.batch('album-17').status());
+   * ```
+   */
+  batch<R = unknown>(name: string, options: BatchOptions = {}): Batch<R> {
+    const { run } = readOptions('batch', options, { run: true });
+    return new Batch(this.#client, runReferenceOf('batch', 'the name', name, run));
   }
 
   /** Yields the statistics of every queue that has jobs, settings or recent activity, in the order of their names. */
@@ -449,6 +468,7 @@ export class Collections {
 
 exemptFromProxies(Collections, RateLimiter, Topic, Lock, Held, WorkQueue, Job, DeadJobs, StoredSchedules);
 exemptFromProxies(
+  Batch,
   ClosableIterator,
   ReplicatedCell,
   ReplicatedMap,

@@ -6,6 +6,7 @@ import { badOption } from '../calls/option-checks.ts';
 import type { Condition, Placed } from '../calls/results.ts';
 import { warnOnce } from '../calls/warnings.ts';
 import type { Job } from '../jobs/worker/job.ts';
+import { withSharedRuns } from './batch-puts.ts';
 import { type InTransaction, isUnfit, isWrite } from './in-transaction.ts';
 import { type Source, sourceOf } from './sources.ts';
 
@@ -106,7 +107,8 @@ export class Attempt implements Transaction {
       const failed = await failure;
       if (failed !== null) throw failed.error;
     }
-    return this.#calls.flatMap(({ what, steps }) => steps.map((step) => ({ what, step })));
+    const written = this.#calls.flatMap(({ what, steps }) => steps.map((step) => ({ what, step })));
+    return withSharedRuns(written, this.#jobs);
   }
 
   /**

@@ -45,7 +45,7 @@ export interface JobStatus<R = unknown> {
   readonly priority: number;
   readonly key?: string;
   readonly createdAt: Date;
-  /** When a delayed job is due. */
+  /** When a delayed job is due. A job that waits for a batch has `after` instead. */
   readonly dueAt?: Date;
   /** When the job completed, died or was cancelled. */
   readonly endedAt?: Date;
@@ -61,6 +61,14 @@ export interface JobStatus<R = unknown> {
   readonly errors?: readonly FailedAttempt[];
   /** True for a running job that was cancelled, until its handler has ended. */
   readonly cancelling?: boolean;
+  /** The batch of which a live or dead job is a member, and its run. */
+  readonly batch?: string;
+  readonly batchRun?: number;
+  /** The batch for which a delayed job waits, and its run. A dead job would wait for it again if it were requeued. */
+  readonly after?: string;
+  readonly afterRun?: number;
+  /** The job dies unless a worker takes it before this date. */
+  readonly startBy?: Date;
 }
 
 /** The state of a job, with its data. */
@@ -100,6 +108,9 @@ export function statusOf<R>(client: Backend, view: JobView): JobStatus<R> {
     ...(error ? { error: storedJson(error) as JobError } : {}),
     ...(view.errors ? { errors: failedAttemptsOf(client, view.errors) } : {}),
     ...(view.isCancelling ? { cancelling: true } : {}),
+    ...(view.batch && { batch: toText(view.batch.name), batchRun: view.batch.run }),
+    ...(view.after && { after: toText(view.after.name), afterRun: view.after.run }),
+    ...(view.startBy === undefined ? {} : { startBy: dateOf(client, view.startBy) }),
   };
 }
 

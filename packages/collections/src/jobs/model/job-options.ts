@@ -7,10 +7,11 @@ import {
   NO_EXTRAS,
   NO_TERMS,
 } from '@smalti/keyspace/wire';
-import { CALL_OPTIONS, type CallOptions } from '../../calls/call-options.ts';
-import { badOption, readOptions, toNumber, wholeNumber } from '../../calls/option-checks.ts';
+import { CALL_OPTIONS, type CallOptions, callOf } from '../../calls/call-options.ts';
+import { badOption, readOptions, toBoolean, toNumber, wholeNumber } from '../../calls/option-checks.ts';
 import type { Name } from '../../calls/stored-text.ts';
 import { VALUE_OPTIONS, type ValueOptions } from '../../keys/values.ts';
+import type { Batch } from './batch.ts';
 import type { JobTelemetry } from './tracing.ts';
 
 /** An exponential backoff. */
@@ -131,6 +132,16 @@ export interface PutOptions<V = unknown> extends CallOptions, JobOptions, Produc
    * number of milliseconds whatever happens to the job. Default `finished`.
    */
   readonly dedupUntil?: 'finished' | 'started' | { readonly afterMs: number };
+  /** Makes the jobs members of the batch with this name, and creates the batch if needed. `job.batch` adds them to that job's run. */
+  readonly batch?: string | Batch | undefined;
+  /** Holds the jobs until this batch has no unfinished member. Put the members first, or in the same transaction. */
+  readonly after?: string | Batch | undefined;
+  /** If a member of `after` has failed, the held jobs `die` too, or `run` anyway. Default `die`. */
+  readonly onBatchFailure?: 'die' | 'run';
+  /** A job dies if no worker has taken it this many milliseconds after the put. Default: no deadline. */
+  readonly startWithinMs?: number;
+  /** A job dies if no worker has taken it before this date, which has the forms of `runAt`. Default: no deadline. */
+  readonly startBy?: Date | number | string;
 }
 
 export const PUT_OPTIONS: OptionNames<PutOptions> = {
@@ -143,7 +154,27 @@ export const PUT_OPTIONS: OptionNames<PutOptions> = {
   key: true,
   dedupKey: true,
   dedupUntil: true,
+  batch: true,
+  after: true,
+  onBatchFailure: true,
+  startWithinMs: true,
+  startBy: true,
 };
+
+/** The options of `cancel`. */
+export interface CancelOptions extends CallOptions {
+  /** Also cancels a running job: `job.signal` aborts, and the job is not run again. Default false. */
+  readonly running?: boolean;
+}
+
+/** @throws SmaltiError `BAD_OPTION` */
+export function readCancelOptions(
+  where: string,
+  options: CancelOptions,
+): { running: boolean; call: CallOptions } {
+  const read = readOptions(where, options, { ...CALL_OPTIONS, running: true });
+  return { running: toBoolean(where, 'running', read.running ?? false), call: callOf(read) };
+}
 
 /** Checks the options, and takes those that are not given from `base`. @throws SmaltiError `BAD_OPTION` */
 export function jobTermsOf(where: string, options: JobOptions, base = NO_TERMS): JobTerms {

@@ -5,6 +5,7 @@ import {
   type KvPlainCommand,
   type KvResult,
   MAX_JOB_KEY_BYTES,
+  MAX_LINKED_JOBS_PER_PUT,
   NO_EXTRAS,
 } from '@smalti/keyspace/wire';
 import { badOption } from '../../calls/option-checks.ts';
@@ -12,6 +13,7 @@ import { type Changed, integerOf } from '../../calls/results.ts';
 import { toStored } from '../../calls/stored-text.ts';
 import { warnOfAccidentalKey, warnOnce } from '../../calls/warnings.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
+import { Batch, runReferenceOf } from './batch.ts';
 import { warnOfCappedBackoff, warnOfTimestamp } from './ineffective-options.ts';
 import {
   type JobKey,
@@ -48,7 +50,10 @@ export interface PutDefaults {
 }
 
 /** Each of these options decides when a job is due, or how long it holds its key, so it cannot be combined with the listed ones. */
-const EXCLUDED = { runAt: ['delayMs'], debounceMs: ['delayMs', 'runAt', 'dedupUntil'] } as const;
+const EXCLUDED = {
+  runAt: ['delayMs'],
+  debounceMs: ['delayMs', 'runAt', 'dedupUntil', 'batch', 'after'],
+} as const;
 /** A smaller `runAt` would be before 1973, so it is probably in seconds, or a delay. */
 const MIN_RUN_AT_MS = 1e11;
 /** A greater `runAt` would be after the year 5000, so it is probably in microseconds. */
@@ -58,10 +63,11 @@ const ISO_DATE = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d+)?)? ?(Z|[+-]\d\d:?\d
 const SHARED_KEY_EFFECTS = {
   key: 'unrelated jobs may wait for each other',
   dedupKey: 'unrelated jobs may be dropped as duplicates',
+  batch: 'unrelated jobs may share a batch',
 };
 
 /**
- * Checks the options of a put, and returns the function that builds its command. Older state machine versions refuse `addjobs` and `enqueue`,
+ * Checks the options of a put, and returns the function that builds its command. Older state machine versions refuse the newer operations,
  * so those commands are used only if an option needs them.
  *
  * @throws SmaltiError `BAD_OPTION`
@@ -112,11 +118,16 @@ export function putCommand<V>(
   warnOfCappedBackoff(at, options.backoff ?? defaults.backoff, extras.backoff, common.terms);
   const runAt = options.runAt === undefined ? null : runAtOf(where, options.runAt);
   const trace = defaults.tracing !== null && hasVersion5(at.client) ? defaults.tracing.capture() : '';
-  if (runAt !== null || replaces || trace !== '') {
+  const linked = linkedFieldsOf(at, options, common.delay, runAt);
+  if (linked !== null && values.length > MAX_LINKED_JOBS_PER_PUT) {
+    const expected = `at most ${MAX_LINKED_JOBS_PER_PUT} with batch, after or a deadline: use several calls`;
+    throw badOption(where, 'the number of values', values.length, expected);
+  }
+  if (runAt !== null || replaces || trace !== '' || linked !== null) {
     // The node draws the random part of the ids.
     const added = { at: runAt, replaces, trace, random: '' };
     return (payloads) => ({
-      op: 'enqueue',
+      ...(linked ?? { op: 'enqueue' }),
       ...common,
       extras,
       ...dedup,
@@ -150,6 +161,52 @@ export function runAtOf(where: string, given: Date | number | string, option = '
 function parseDate(text: string): number {
   const day = text.slice(0, 10);
   return new Date(day).toJSON()?.startsWith(day) ? Date.parse(text) : Number.NaN;
+}
+
+/** Returns the fields that `putlinked` has beyond those of `enqueue`; null if the options need none. */
+function linkedFieldsOf<V>(at: StoredKey, options: PutOptions<V>, delayMs: number, runAt: number | null) {
+  const [{ where }, { onBatchFailure = 'die', startWithinMs }] = [at, options];
+  if (onBatchFailure !== 'die' && onBatchFailure !== 'run')
+    throw badOption(where, 'onBatchFailure', onBatchFailure, "'die' or 'run'");
+  if (options.onBatchFailure !== undefined && options.after === undefined)
+    throw badOption(
+      where,
+      'after',
+      undefined,
+      'given with onBatchFailure, which is an option of the held job',
+    );
+  if ((options.batch ?? options.after ?? startWithinMs ?? options.startBy) === undefined) return null;
+  const [batch, after] = [
+    referenceOf(where, 'batch', options.batch),
+    referenceOf(where, 'after', options.after),
+  ];
+  if (batch !== null) warnOfAccidentalKey(at, 'batch', batch.name, SHARED_KEY_EFFECTS.batch);
+  const startWithin =
+    startWithinMs === undefined ? null : milliseconds(where, 'startWithinMs', startWithinMs, 1);
+  if (startWithin !== null && startWithin <= delayMs)
+    throw badOption(
+      where,
+      'startWithinMs',
+      startWithin,
+      `more than the delay of ${delayMs} ms, because it counts from the put`,
+    );
+  warnOfTimestamp(at, startWithin ?? 0, 'startWithinMs');
+  const startBy = options.startBy === undefined ? null : runAtOf(where, options.startBy, 'startBy');
+  if (startBy !== null && runAt !== null && startBy <= runAt)
+    throw badOption(where, 'startBy', options.startBy, 'later than runAt');
+  return {
+    op: 'putlinked',
+    batch,
+    after,
+    runsAnyway: onBatchFailure === 'run',
+    startWithin,
+    startBy,
+  } as const;
+}
+
+function referenceOf(where: string, option: string, given: string | Batch | undefined) {
+  if (given instanceof Batch) return runReferenceOf(where, option, given.name, given.run);
+  return given === undefined ? null : runReferenceOf(where, option, given);
 }
 
 function keysOf<V>(

@@ -1,22 +1,13 @@
 /* The calls that look up, cancel and remove jobs from outside their handlers. */
-import type { OptionNames } from '@smalti/core';
-import { CALL_OPTIONS, type CallOptions, callOf, type ReadOptions } from '../../calls/call-options.ts';
-import { toBoolean } from '../../calls/option-checks.ts';
+import type { CallOptions, ReadOptions } from '../../calls/call-options.ts';
 import { type Changed, integerOf } from '../../calls/results.ts';
 import { type Name, toStored } from '../../calls/stored-text.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import { pageOf, storedId } from '../model/job-info.ts';
+import { type CancelOptions, readCancelOptions } from '../model/job-options.ts';
 
 /** Names a job by its id, or by the `dedupKey` with which it was put. */
 export type JobReference = string | null | { readonly dedupKey: Name };
-
-/** The options of `cancel`. */
-export interface CancelOptions extends CallOptions {
-  /** Also cancels a running job: `job.signal` aborts, and the job is not run again. Default false. */
-  readonly running?: boolean;
-}
-
-const CANCEL_OPTIONS: OptionNames<CancelOptions> = { ...CALL_OPTIONS, running: true };
 
 /** The result of `drain`. */
 export interface Drained extends Changed {
@@ -41,14 +32,13 @@ export async function lookUp(at: StoredKey, job: JobReference, values: boolean, 
 }
 
 export async function cancel(at: StoredKey, job: JobReference, options: CancelOptions): Promise<Changed> {
-  const read = at.options(options, CANCEL_OPTIONS);
+  const { running, call } = readCancelOptions(at.where, options);
   const [{ by, id }, name] = [storedReference(at, job), at.key];
-  const running = toBoolean(at.where, 'running', read.running ?? false);
   return await at.change(
     by === 'id' && !running
       ? { op: 'changejob', name, id, how: 'cancel' }
       : { op: 'canceljob', name, by, id, running },
-    callOf(read),
+    call,
   );
 }
 

@@ -2,6 +2,7 @@ import { onAbort, withSignal } from '@smalti/core';
 import { formatJobId, type JobEventPage, type JobEventView } from '@smalti/keyspace/wire';
 import { dateOf } from '../../backend/keyspace-client.ts';
 import { viewOf } from '../../backend/local-view.ts';
+import { toNumber } from '../../calls/option-checks.ts';
 import { parseJson } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
@@ -46,7 +47,7 @@ const EVENTS_PER_QUERY = 1_000;
 /** Makes the queue record events, and yields them until the signal aborts or this process leaves the group. @throws SmaltiError `BAD_OPTION` */
 export function eventsOf(at: StoredKey, options: JobEventOptions): EventStream<JobEvent | JobEventsLagged> {
   const { signal, after } = at.options(options, { signal: true, after: true });
-  const start = after === undefined ? undefined : at.whole('after', after, 0);
+  const start = after === undefined ? undefined : at.whole('after', toNumber(at.where, 'after', after), 0);
   const iterator = eventIterator(
     at.client,
     signal,

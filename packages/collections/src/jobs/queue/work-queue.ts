@@ -19,6 +19,7 @@ import {
   storedId,
 } from '../model/job-info.ts';
 import {
+  type CancelOptions,
   jobExtrasOf,
   jobTermsOf,
   PUT_OPTIONS,
@@ -50,7 +51,7 @@ import { Job } from '../worker/job.ts';
 import { Taker } from '../worker/taker.ts';
 import { withValidation } from '../worker/validation.ts';
 import { type ProcessWorkers, WORK_OPTIONS, type Work, Worker, type WorkOptions } from '../worker/worker.ts';
-import { type CancelOptions, cancel, type Drained, drain, type JobReference, lookUp } from './control.ts';
+import { cancel, type Drained, drain, type JobReference, lookUp } from './control.ts';
 import { DeadJobs } from './dead-jobs.ts';
 import { eventsOf, type JobEvent, type JobEventOptions, type JobEventsLagged } from './events.ts';
 
@@ -105,14 +106,15 @@ export class WorkQueue<V, R = unknown> {
     return { at, changed, id: ids?.[0] ?? null };
   }
 
-  /** Adds all the jobs atomically, in order. */
+  /** Adds all the jobs atomically, in order. With `batch`, an empty list creates the batch too. */
   async putAll(values: Iterable<V>, options: PutOptions<V> = {}): Promise<PutAllResult> {
     const read = this.#at.options(options, PUT_OPTIONS);
     const all = this.#values.toArray(values);
     const commandOf = putCommand(this.#at, all, read, this.#defaults);
     const encoded = this.#values.allToStored(all);
     const payloads = encoded instanceof Promise ? await encoded : encoded;
-    if (payloads.length === 0) return { ...(await this.#at.nothing(callOf(read))), ids: [], duplicates: [] };
+    if (payloads.length === 0 && read.batch === undefined)
+      return { ...(await this.#at.nothing(callOf(read))), ids: [], duplicates: [] };
     const { result, at } = await this.#at.execute(commandOf(payloads), callOf(read));
     return { at: at.index, ...putResultOf(result, payloads.length) };
   }

@@ -19,6 +19,7 @@ import { hasVersion5 } from '../model/queue-state.ts';
 import type { Cancellations } from './cancellations.ts';
 import type { Completions } from './completions.ts';
 import { noteRefusal } from './refusals.ts';
+import type { Steps } from './steps.ts';
 
 type How = Extract<KvPlainCommand, { readonly op: 'settle' }>['how'];
 
@@ -40,6 +41,10 @@ export class JobLease {
   readonly terms: JobTerms;
   /** Why the attempt has failed, once {@link fail} was called. */
   failure: Failure | undefined;
+  /** The attempt's steps, once the handler has used one. */
+  steps: Steps | undefined;
+  /** True once the group has confirmed the job's completion by {@link done} or by a transaction. */
+  isCompleted = false;
   readonly #shutdown: Shutdown;
   readonly #cancellations: Cancellations;
   readonly #takenAt: number;
@@ -135,6 +140,12 @@ export class JobLease {
     return this.job.attempt - 1 - this.job.lostLeases;
   }
 
+  /** Throws if the attempt has ended, or if another worker may have the job. */
+  checkHeld(): void {
+    if (this.isEnded || this.isLost)
+      throw this.#lostReason ?? this.#notMine(this.isEnded ? 'its attempt has ended' : 'its lease expired');
+  }
+
   /** Keeps the lease extended while `work` runs. `work` must end the job. */
   async during(work: () => Promise<void>): Promise<void> {
     this.#isRunning = true;
@@ -159,7 +170,10 @@ export class JobLease {
   }
 
   done(options: CallOptions, result?: unknown): Promise<void> {
-    return this.#settle(() => this.#send(this.completion(result), options));
+    return this.#settle(async () => {
+      await this.send(this.completion(result), options);
+      this.isCompleted = true;
+    });
   }
 
   /**
@@ -167,7 +181,8 @@ export class JobLease {
    * Sharing a command requires a tracked job, and only state machine version 4 hands out tracked jobs.
    */
   doneAmong(completions: Completions, result: unknown): Promise<void> {
-    if (!this.job.isTracked || this.job.extras.keepResultMs > 0) return this.done({}, result);
+    const sendsResult = this.job.isMember ? result !== undefined : this.job.extras.keepResultMs > 0;
+    if (!this.job.isTracked || sendsResult) return this.done({}, result);
     return this.#settle(async () => {
       if (!(await completions.add(this.job))) throw this.#refuse();
     });
@@ -186,7 +201,7 @@ export class JobLease {
         name: this.at.key,
         id,
         token,
-        result: this.#json('result', result, MAX_RESULT_BYTES),
+        result: this.json('result', result, MAX_RESULT_BYTES),
       };
     } catch (error) {
       this.at.client.logger.warn((error as Error).message, { queue: toText(this.at.key), job: this.id });
@@ -200,7 +215,7 @@ export class JobLease {
     this.failure ??= failure;
     if (refusal !== undefined && /* mark: refusal-is-free */ !this.isEnded) {
       const back = this.command('back', Math.max(delayMs, noteRefusal(this.at, refusal, this.#takenAt)));
-      return this.#settle(() => this.#send(back, options));
+      return this.#settle(() => this.send(back, options));
     }
     const isLast =
       /* mark: is-unrecoverable */ failure.isUnrecoverable || this.failures + 1 >= this.terms.attempts;
@@ -218,11 +233,11 @@ export class JobLease {
       : hasVersion5(this.at.client)
         ? { op: 'failjob', name: this.at.key, id, token, delay: delayMs, reason }
         : this.command('again', delayMs, reason);
-    return this.#settle(() => this.#send(command, options));
+    return this.#settle(() => this.send(command, options));
   }
 
   progress(value: unknown): Promise<void> {
-    this.#nextProgress = this.#json('progress', value, MAX_PROGRESS_BYTES);
+    this.#nextProgress = this.json('progress', value, MAX_PROGRESS_BYTES);
     if (this.isEnded) return Promise.resolve();
     this.#progressSent ??= this.#sendProgress();
     return this.#progressSent;
@@ -230,7 +245,7 @@ export class JobLease {
 
   /** Gives the job back without counting the attempt. */
   giveBack(delayMs = 0): Promise<void> {
-    return this.#settle(() => this.#send(this.command(/* mark: hands-back */ 'back', delayMs), {}));
+    return this.#settle(() => this.send(this.command(/* mark: hands-back */ 'back', delayMs), {}));
   }
 
   async extend(options: CallOptions): Promise<void> {
@@ -252,6 +267,7 @@ export class JobLease {
 
   /** Records that a transaction has acknowledged the job. */
   endedElsewhere(): void {
+    this.isCompleted = true;
     this.#end = Promise.resolve();
     this.#settled();
   }
@@ -282,13 +298,13 @@ export class JobLease {
     this.#progressSent = null;
   }
 
-  /** @throws SmaltiError `ENCODING` */
-  #json(what: 'result' | 'progress', value: unknown, maxBytes: number): string {
+  /** Returns the stored form of a value. @throws SmaltiError `ENCODING` */
+  json(what: 'result' | 'step result' | 'progress', value: unknown, maxBytes: number): string {
     try {
       const text = toStored(JSON.stringify(value) ?? '', what);
       if (text.length > maxBytes)
         throw new RangeError(`it has ${text.length} bytes, and the limit is ${maxBytes}`);
-      warnOfJsonLoss(this.at, what === 'result' ? 'a result' : 'a progress report', value, this.#hasCodec);
+      warnOfJsonLoss(this.at, what === 'progress' ? 'a progress report' : 'a result', value, this.#hasCodec);
       return text;
     } catch (cause) {
       const text = `${this.at.where}: the ${what} of job ${this.id} cannot be stored: ${failureOf(cause).reason}`;
@@ -296,7 +312,8 @@ export class JobLease {
     }
   }
 
-  async #send(command: KvPlainCommand, options: CallOptions): Promise<void> {
+  /** Sends a command that the lease fences. @throws SmaltiError `REJECTED` if the lease is lost. */
+  async send(command: KvPlainCommand, options: CallOptions): Promise<void> {
     const { result } = await this.at.execute(command, options);
     if (integerOf(result) !== 1) throw this.#refuse();
   }

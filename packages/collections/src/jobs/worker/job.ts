@@ -2,6 +2,7 @@ import type { OptionNames } from '@smalti/core';
 import {
   createdAt,
   decodeJobNotes,
+  decodeLinks,
   decodeRunNote,
   jobsKey,
   type KvPlainCommand,
@@ -12,15 +13,17 @@ import { toNumber } from '../../calls/option-checks.ts';
 import type { Condition } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
 import type { Values } from '../../keys/values.ts';
+import { Batch } from '../model/batch.ts';
 import { warnOfIneffective, warnOfTimestamp } from '../model/ineffective-options.ts';
 import { failureOf, statedFailure } from '../model/job-error.ts';
 import { type FailedAttempt, failedAttemptsOf, storedJson } from '../model/job-info.ts';
 import type { TraceContext } from '../model/tracing.ts';
 import type { JobLease } from './job-lease.ts';
+import { Steps } from './steps.ts';
 
 /** The options of {@link Job.done}. */
 export interface DoneOptions extends CallOptions {
-  /** The job's result, which is stored as JSON if the job was put with `keepResultMs`. */
+  /** The job's result, which is stored as JSON if the job was put with `keepResultMs` or `batch`. */
   readonly result?: unknown;
 }
 
@@ -111,6 +114,36 @@ export class Job<V> {
     return this.#traceContext;
   }
 
+  /** The run of the batch of which this job is a member. */
+  get batch(): Batch | undefined {
+    return this.#linked('batch');
+  }
+
+  /** The run of the batch for which this job has waited. It has the counts and the members' results. */
+  get after(): Batch | undefined {
+    return this.#linked('after');
+  }
+
+  /**
+   * Calls `run`, stores its result with the job, and returns that result as JSON restores it. A later attempt gets the stored result
+   * without calling `run`. A step runs at least once: a crash between its effect and its record repeats it.
+   *
+   * @example
+   * ```ts
+   * import type { Job } from '@smalti/collections';
+   *
+   * declare const job: Job<string>;
+   * const status = await job.step('notify', async () => (await fetch(job.value, { method: 'POST' })).status);
+   * ```
+   *
+   * @throws the error of `run`, or the reason of `signal`; SmaltiError `BAD_OPTION` if the attempt uses a name twice, `REJECTED` if the
+   * lease is lost; `UnrecoverableError` if the result is not JSON or exceeds 256 KiB, or if the job exceeds 1,000 steps or 1 MiB of them.
+   */
+  step<T>(name: string, run: () => T | PromiseLike<T>): Promise<T> {
+    this.#lease.steps ??= new Steps(this.#lease);
+    return this.#lease.steps.run(name, run) as Promise<T>;
+  }
+
   /**
    * Aborts when the lease is lost, at the time limit, when the job is cancelled, or when `close()` times out waiting for the job. A handler that
    * stops early should throw. A client with 768 or more subscriptions learns of a cancellation only a round trip after this property is first read.
@@ -194,6 +227,11 @@ export class Job<V> {
   /** `tx.done` calls this when its transaction was applied. */
   endedElsewhere(): void {
     this.#lease.endedElsewhere();
+  }
+
+  #linked(link: 'batch' | 'after'): Batch | undefined {
+    const reference = decodeLinks(this.#lease.job.links)[link];
+    return reference === null ? undefined : new Batch(this.#lease.at.client, reference);
   }
 
   #delayOf(delayMs: number | undefined): number {

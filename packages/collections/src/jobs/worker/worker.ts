@@ -251,6 +251,7 @@ export class Worker<V> {
         ? () => lease.giveBack()
         : () => lease.doneAmong(this.#taker.completions, result);
     } catch (thrown) {
+      if (lease.steps?.isRunning) await lease.steps.settled();
       const isShutdown =
         timedOut.aborted || (this.#stop.aborted && isInterruption(thrown, this.#stop.reason));
       return isShutdown ? () => /* mark: interrupted-job */ lease.giveBack() : this.#failure(lease, thrown);
@@ -279,7 +280,8 @@ export class Worker<V> {
     if (lostReason !== undefined && isInterruption(thrown, lostReason)) return async () => {};
     // The group ends a cancelled job instead of running it again.
     if (lease.isCancelled) return () => lease.giveBack();
-    const failure = failureOf(thrown);
+    // An attempt that leaves a step unrecorded must count, or the step's effect could repeat without end.
+    const failure = { ...failureOf(thrown), ...(lease.steps?.isRunning && { refusal: undefined }) };
     if (failure.refusal !== undefined) return () => lease.fail(0, failure, {});
     const { reason, error } = failure;
     const fields = {

@@ -1,0 +1,171 @@
+import { SmaltiError } from '@smalti/core';
+import {
+  type BatchPage,
+  type CancelledPage,
+  formatJobId,
+  MAX_BATCH_NAME_BYTES,
+  type MemberView,
+  type RunReference,
+} from '@smalti/keyspace/wire';
+import { dateOf } from '../../backend/keyspace-client.ts';
+import type { Backend } from '../../backend/state-view.ts';
+import type { ReadOptions } from '../../calls/call-options.ts';
+import { badOption, toNumber, wholeNumber } from '../../calls/option-checks.ts';
+import { type Changed, parseJson } from '../../calls/results.ts';
+import { toStored, toText } from '../../calls/stored-text.ts';
+import { StoredKey } from '../../keys/stored-key.ts';
+import { type JobState, storedJson } from './job-info.ts';
+import { type CancelOptions, readCancelOptions } from './job-options.ts';
+
+/** The options of `batch`. */
+export interface BatchOptions {
+  /** Selects one run, such as the `batchRun` or `afterRun` of a job's status. Default: the newest run at the time of each call. */
+  readonly run?: number | undefined;
+}
+
+/** The progress of one run of a batch. */
+export interface BatchStatus {
+  readonly name: string;
+  /** Identifies the run. A later run has a greater number. */
+  readonly run: number;
+  readonly createdAt: Date;
+  /** The number of members: the sum of the next three fields. */
+  readonly total: number;
+  /** The members that are waiting, delayed or running. */
+  readonly unfinished: number;
+  readonly completed: number;
+  /** The members that have died, were cancelled or drained, or were destroyed with their queue. */
+  readonly failed: number;
+  /** The jobs that still wait for this run. */
+  readonly held: number;
+  /** True if the next put with this batch's name starts a new run. */
+  readonly ended: boolean;
+}
+
+/** A job of a batch. */
+export interface BatchMember<R = unknown> {
+  readonly id: string;
+  readonly queue: string;
+  /** A member that was drained or destroyed is `cancelled`. */
+  readonly state: JobState;
+  /** The value that the handler of a completed member has returned. The field is absent if `resultDropped` is set. */
+  readonly result?: R;
+  /** Set if the result was too large or not JSON, or if memory or the run's space for results was full. */
+  readonly resultDropped?: true;
+  /** Why the member died, while it is in the dead-letter queue. */
+  readonly reason?: string;
+  /** The batch for which this member waits, and its run. */
+  readonly after?: string;
+  readonly afterRun?: number;
+}
+
+/** The result of {@link Batch.cancel}. */
+export interface BatchCancelled extends Changed {
+  /** The number of members and held jobs that were cancelled. */
+  readonly cancelled: number;
+}
+
+const MEMBERS_PER_PAGE = 1_000;
+
+/** A named group of jobs from any queues, for which other jobs can wait. `R` is the type of the members' results. */
+export class Batch<R = unknown> {
+  readonly name: string;
+  /** The run to which this handle refers; undefined if it follows the newest run. */
+  readonly run: number | undefined;
+  readonly #at: StoredKey;
+  readonly #reference: RunReference;
+
+  /** Instances are created by `Collections.batch` and by `Job`. */
+  constructor(client: Backend, reference: RunReference) {
+    this.name = toText(reference.name);
+    this.run = reference.run || undefined;
+    this.#at = new StoredKey(client, 'batch', this.name);
+    this.#reference = reference;
+  }
+
+  /** Returns the counts; undefined if the batch does not exist, or was removed an hour after its last job. */
+  async status(options: ReadOptions = {}): Promise<BatchStatus | undefined> {
+    const page = await this.#page(this.#reference, '', 0, options);
+    if (page === null) return undefined;
+    const { run, createdAt, unfinished, completed, failed, held, hasEnded } = page.batch;
+    const counts = { total: unfinished + completed + failed, unfinished, completed, failed, held };
+    return {
+      name: this.name,
+      run,
+      createdAt: dateOf(this.#at.client, createdAt),
+      ...counts,
+      ended: hasEnded,
+    };
+  }
+
+  /** Yields the members of one run with their results, in the order of their puts. */
+  members(options: ReadOptions = {}): AsyncIterableIterator<BatchMember<R>> {
+    return this.#at.iterate(options, (read) => this.#members(read));
+  }
+
+  async *#members(options: ReadOptions): AsyncGenerator<BatchMember<R>[]> {
+    let page = await this.#page(this.#reference, '', MEMBERS_PER_PAGE, options);
+    while (page !== null) {
+      yield page.members.map(memberOf<R>);
+      if (page.next === null) return;
+      page = await this.#page(page.batch, page.next, MEMBERS_PER_PAGE, options);
+      if (page === null)
+        throw new SmaltiError(
+          'REJECTED',
+          `${this.#at.where} was removed while its members were read, an hour after its last job`,
+          { details: { reason: 'not-found' } },
+        );
+    }
+  }
+
+  /**
+   * Cancels the jobs that wait for the batch, and its waiting and delayed members. A large batch takes many log entries, to each of which
+   * `timeoutMs` applies, and workers go on meanwhile.
+   */
+  async cancel(options: CancelOptions = {}): Promise<BatchCancelled> {
+    const { running, call } = readCancelOptions(this.#at.where, options);
+    const { name, run } = this.#reference;
+    for (let [cancelled, next] = [0, { run, before: null as string | null }]; ; ) {
+      const command = {
+        op: 'cancelbatch',
+        batch: { name, run: next.run },
+        before: next.before,
+        running,
+      } as const;
+      const { result, at } = await this.#at.execute(command, call);
+      const page = parseJson<CancelledPage>(result);
+      cancelled += page.cancelled;
+      if (page.next === null) return { at: at.index, changed: cancelled > 0, cancelled };
+      next = page.next;
+    }
+  }
+
+  async #page({ name, run }: RunReference, after: string, count: number, options: ReadOptions) {
+    const { result } = await this.#at.query({ op: 'getbatch', batch: { name, run }, after, count }, options);
+    return parseJson<BatchPage | null>(result);
+  }
+}
+
+function memberOf<R>({ id, queue, state, result, reason, after }: MemberView): BatchMember<R> {
+  return {
+    id: formatJobId(id),
+    queue: toText(queue),
+    state,
+    ...(state === 'completed' &&
+      (result === undefined ? { resultDropped: true } : { result: storedJson(result) as R })),
+    ...(reason !== undefined && { reason: toText(reason) }),
+    ...(after && { after: toText(after.name), afterRun: after.run }),
+  };
+}
+
+/** Checks a batch's name and run. @throws SmaltiError `BAD_OPTION` */
+export function runReferenceOf(where: string, option: string, name: string, run?: number): RunReference {
+  if (typeof name !== 'string' || name === '') throw badOption(where, option, name, 'the name of one batch');
+  const stored = toStored(name, option);
+  if (stored.length > MAX_BATCH_NAME_BYTES)
+    throw badOption(where, `the length of ${option}`, stored.length, `at most ${MAX_BATCH_NAME_BYTES} bytes`);
+  return {
+    name: stored,
+    run: run === undefined ? 0 : wholeNumber(where, 'run', toNumber(where, 'run', run), 1),
+  };
+}

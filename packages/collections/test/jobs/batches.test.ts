@@ -1,0 +1,252 @@
+import { describe, expect, it } from 'vitest';
+import { type Job, UnrecoverableError } from '../../src/index.ts';
+import { later, three } from '../locks/lock-bench.ts';
+
+function group() {
+  const { sim, bench, a, b, c } = three();
+  // This timer keeps the simulation from skipping ahead while it waits for a read.
+  const beat = (): unknown => c.node.clock.setTimer(50, beat);
+  beat();
+  const smalti = a.collections;
+  const [parts, wholes] = [smalti.queue<string>('parts'), smalti.queue<string>('wholes')];
+  const take = async (queue = parts) => (await queue.take({ timeoutMs: 500 })) as Job<string>;
+  const kill = async (queue = parts) =>
+    (await take(queue)).retry(0, { error: new UnrecoverableError('broken') });
+  return { sim, bench, smalti, other: b.collections, parts, wholes, take, kill, batch: smalti.batch('b') };
+}
+
+type Group = ReturnType<typeof group>;
+
+function scenario(title: string, run: (all: Group) => Promise<void>): void {
+  it(title, async () => {
+    const all = group();
+    await all.sim.complete(run(all));
+  });
+}
+
+async function listOf<T>(items: AsyncIterable<T> | undefined): Promise<T[]> {
+  const all: T[] = [];
+  for await (const item of items ?? []) all.push(item);
+  return all;
+}
+
+describe('a held job', () => {
+  scenario(
+    'is delayed until its batch has completed, and reads the results',
+    async ({ parts, wholes, take, other }) => {
+      await parts.putAll(['text', 'nothing'], { batch: 'bücher' });
+      await parts.put('circular', { batch: 'bücher' });
+      const { id } = await wholes.put('whole', { after: 'bücher' });
+      const status = await wholes.status(id);
+      expect([status?.state, status?.after, status?.dueAt]).toEqual(['delayed', 'bücher', undefined]);
+      expect(await wholes.stats()).toMatchObject({ waiting: 0, delayed: 1, oldestWaitingAt: null });
+      expect(await listOf(wholes.list('delayed'))).toMatchObject([{ id }]);
+      expect((await wholes.retry(id)).changed).toBe(false);
+      expect(await take(wholes)).toBeUndefined();
+
+      const results: Record<string, unknown> = { text: 'é', circular: 1n };
+      void later(other.queue<string>('parts').work((job) => results[job.value]));
+      const { after } = await take(wholes);
+      expect(await after?.status()).toMatchObject({
+        name: 'bücher',
+        total: 3,
+        completed: 3,
+        held: 0,
+        ended: true,
+      });
+      const member = { id: expect.any(String), queue: 'parts', state: 'completed' };
+      expect(await listOf(after?.members())).toStrictEqual([
+        { ...member, result: 'é' },
+        { ...member, result: undefined },
+        { ...member, resultDropped: true },
+      ]);
+    },
+  );
+
+  const failures: Record<string, (all: Group, id: string | null) => unknown> = {
+    dies: ({ kill }) => kill(),
+    'dies in a queue that keeps no dead jobs': ({ parts, kill }) =>
+      parts.configure({ keepDead: { maxJobs: 0 } }).then(() => kill()),
+    'is cancelled': ({ parts }, id) => parts.cancel(id),
+    'is drained': ({ parts }) => parts.drain(),
+    'is destroyed': ({ parts }) => parts.destroy(),
+    'passes its deadline': ({ bench }) => bench.jump(61_000),
+  };
+  for (const [how, fail] of Object.entries(failures))
+    scenario(`dies, or runs anyway, if a member ${how}`, async (all) => {
+      const member = await all.parts.put('part', { batch: 'b', startWithinMs: 60_000 });
+      const { id } = await all.wholes.put('strict', { after: 'b' });
+      await all.wholes.put('lenient', { after: 'b', onBatchFailure: 'run' });
+      await fail(all, member.id);
+      const job = await all.take(all.wholes);
+      expect([job.value, await job.after?.status()]).toMatchObject(['lenient', { failed: 1, unfinished: 0 }]);
+      expect((await all.wholes.status(id))?.reason).toContain('batch b failed: 1 of 1 members');
+    });
+
+  scenario('is held again after a requeue, by its own run', async ({ smalti, parts, wholes, take, kill }) => {
+    const member = await parts.put('monday', { batch: 'b' });
+    const { id } = await wholes.put('monday', { after: 'b' });
+    await kill();
+    expect(await take(wholes)).toBeUndefined();
+    await parts.put('tuesday', { batch: 'b', delayMs: 60_000 });
+    await parts.retry(member.id);
+    await wholes.retry(id);
+    const job = await take();
+    await smalti.transaction((tx) => {
+      tx.on(parts).put('more', { batch: 'b' });
+      tx.done(job);
+    });
+    expect(await take(wholes)).toBeUndefined();
+    await (await take()).done();
+    expect(await (await take(wholes)).after?.status()).toMatchObject({ total: 2, completed: 2 });
+  });
+
+  scenario(
+    'may precede its members in a transaction, also under a used name',
+    async ({ smalti, parts, wholes, take }) => {
+      for (const day of ['monday', 'tuesday']) {
+        const { jobIds } = await smalti.transaction((tx) => {
+          tx.on(wholes).put(day, { after: 'b' });
+          tx.on(parts).put(day, { batch: 'b' });
+        });
+        expect(await take(wholes)).toBeUndefined();
+        const member = await take();
+        await member.done();
+        expect(jobIds).toEqual([(await take(wholes)).id, member.id]);
+      }
+    },
+  );
+
+  scenario('takes no slot of its key, and keeps its own delay', async ({ bench, parts, take }) => {
+    await parts.put('first', { batch: 'b', key: 'k' });
+    await parts.put('whole', { after: 'b', key: 'k', delayMs: 60_000 });
+    await parts.put('second', { batch: 'b', key: 'k' });
+    await (await take()).done();
+    await (await take()).done();
+    expect(await take()).toBeUndefined();
+    bench.jump(60_000);
+    expect((await take()).value).toBe('whole');
+  });
+
+  scenario(
+    'keeps its hold and its membership when a debounced put replaces it',
+    async ({ parts, wholes, take }) => {
+      await parts.put('part', { batch: 'b' });
+      await wholes.put('old', { after: 'b', batch: 'top', dedupKey: 'd', dedupUntil: 'started' });
+      await wholes.put('new', { dedupKey: 'd', debounceMs: 1 });
+      expect(await take(wholes)).toBeUndefined();
+      await (await take()).done();
+      const job = await take(wholes);
+      await job.done();
+      expect([job.value, await job.batch?.status()]).toMatchObject(['new', { name: 'top', completed: 1 }]);
+    },
+  );
+});
+
+describe('a batch', () => {
+  scenario(
+    'can be empty, and is removed an hour after its last job',
+    async ({ bench, parts, wholes, take, batch }) => {
+      await parts.putAll([], { batch: 'b' });
+      await wholes.put('whole', { after: 'b' });
+      bench.jump(7_200_000);
+      await (await take(wholes)).done();
+      bench.jump(3_590_000);
+      expect(await batch.status()).toMatchObject({ total: 0 });
+      bench.jump(20_000);
+      expect(await batch.status()).toBeUndefined();
+    },
+  );
+
+  scenario(
+    'cancels its held jobs and its members, and running ones on request',
+    async ({ parts, wholes, take, batch }) => {
+      await parts.putAll(Array(1_201).fill(''), { batch: 'b' });
+      await wholes.put('whole', { after: 'b', onBatchFailure: 'run' });
+      const job = await take();
+      expect(await batch.cancel()).toMatchObject({ changed: true, cancelled: 1_201 });
+      expect(await batch.cancel({ running: true })).toMatchObject({ cancelled: 1 });
+      await job.giveBack();
+      expect(await batch.status()).toMatchObject({ failed: 1_201, held: 0, ended: true });
+      expect([await parts.size(), await wholes.size()]).toEqual([0, 0]);
+      expect(new Set((await listOf(batch.members())).map(({ id }) => id)).size).toBe(1_201);
+    },
+  );
+
+  scenario(
+    'ignores a producer that repeats its puts, and refuses a key of another batch',
+    async ({ parts, wholes, take, batch }) => {
+      const once = { dedupKey: (value: string) => value, dedupUntil: { afterMs: 60_000 } };
+      const produce = async () => [
+        (await parts.putAll(['x'], { ...once, batch: 'b' })).changed,
+        (await wholes.put('whole', { ...once, after: 'b' })).changed,
+      ];
+      await produce();
+      await expect(parts.putAll(['y', 'x'], { ...once, batch: 'c' })).rejects.toThrow(
+        'dedupKey x is held by a job with another batch',
+      );
+      await (await take()).done();
+      await take(wholes);
+      expect([await produce(), await batch.status(), await parts.size()]).toMatchObject([
+        [false, false],
+        { total: 1 },
+        0,
+      ]);
+    },
+  );
+
+  scenario('is not found by the run of another name', async ({ smalti, parts, batch }) => {
+    await parts.put('part', { batch: 'b' });
+    const foreign = smalti.batch('mine', { run: (await batch.status())?.run });
+    expect([await foreign.status(), (await foreign.cancel()).changed]).toEqual([undefined, false]);
+    await expect(parts.put('x', { batch: foreign })).rejects.toThrow('of batch mine was not found');
+  });
+});
+
+describe('a deadline for starting', () => {
+  scenario('kills a job in a paused queue, and a requeue clears it', async ({ bench, parts, take }) => {
+    await parts.pause();
+    const { ids } = await parts.putAll(['a', 'b'], { startWithinMs: 5_000, key: 'k' });
+    bench.jump(6_000);
+    const reason = 'the job did not start before its deadline';
+    expect(await listOf(parts.dead)).toMatchObject([{ reason, attempts: 0 }, { reason }]);
+    await parts.dead.putBack(ids ?? []);
+    await parts.resume();
+    expect((await take()).value).toBe('a');
+  });
+
+  scenario('does not apply to a retry', async ({ bench, parts, take }) => {
+    await parts.put('a', { startWithinMs: 5_000 });
+    await (await take()).retry(10_000);
+    bench.jump(10_000);
+    expect((await take()).attempt).toBe(2);
+  });
+
+  scenario('follows the calendar if it is a date', async ({ bench, parts, take }) => {
+    bench.jump(1.8e12);
+    bench.setLead(7_200_000);
+    const startBy = new Date(bench.time - 7_200_000 + 60_000);
+    const { id } = await parts.put('a', { startBy });
+    expect((await parts.status(id))?.startBy).toEqual(startBy);
+    bench.setLead(0);
+    expect([await take(), await parts.dead.size()]).toEqual([undefined, 1]);
+  });
+});
+
+it.each([
+  [{ after: 'tüpo' }, 'batch tüpo was not found'],
+  [{ batch: 'b', after: 'b' }, 'cannot wait for its own batch'],
+  [{ batch: 'b', after: ['x', 'y'] }, 'the name of one batch'],
+  [{ batch: '' }, 'an empty string'],
+  [{ batch: 'x'.repeat(257) }, 'at most 256 bytes'],
+  [{ batch: 'b', debounceMs: 5, dedupKey: 'k' }, 'omitted if debounceMs'],
+  [{ batch: 'b', onBatchFailure: 'run' }, 'an option of the held job'],
+  [{ after: 'b', onBatchFailure: true }, "'die' or 'run'"],
+  [{ startWithinMs: 5, delayMs: 5 }, 'counts from the put'],
+  [{ startBy: 60_000 }, 'milliseconds since 1970'],
+  [{ startBy: new Date(1), runAt: new Date(2) }, 'later than runAt'],
+])('a put with %j is refused, and changes nothing', async (options, text) => {
+  const { sim, parts, batch } = group();
+  await expect(sim.complete(parts.put('job', options as never))).rejects.toThrow(text);
+  expect(await sim.complete(Promise.all([parts.size(), batch.status()]))).toEqual([0, undefined]);
+});
