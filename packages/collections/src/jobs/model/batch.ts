@@ -14,8 +14,8 @@ import { badOption, toNumber, wholeNumber } from '../../calls/option-checks.ts';
 import { type Changed, parseJson } from '../../calls/results.ts';
 import { toStored, toText } from '../../calls/stored-text.ts';
 import { StoredKey } from '../../keys/stored-key.ts';
+import { type CancelOptions, readCancelOptions } from './cancel-options.ts';
 import { type JobState, storedJson } from './job-info.ts';
-import { type CancelOptions, readCancelOptions } from './job-options.ts';
 
 /** The options of `batch`. */
 export interface BatchOptions {

@@ -7,8 +7,8 @@ import {
   NO_EXTRAS,
   NO_TERMS,
 } from '@smalti/keyspace/wire';
-import { CALL_OPTIONS, type CallOptions, callOf } from '../../calls/call-options.ts';
-import { badOption, readOptions, toBoolean, toNumber, wholeNumber } from '../../calls/option-checks.ts';
+import { CALL_OPTIONS, type CallOptions } from '../../calls/call-options.ts';
+import { badOption, readOptions, toNumber, wholeNumber } from '../../calls/option-checks.ts';
 import type { Name } from '../../calls/stored-text.ts';
 import { VALUE_OPTIONS, type ValueOptions } from '../../keys/values.ts';
 import type { Batch } from './batch.ts';
@@ -160,21 +160,6 @@ export const PUT_OPTIONS: OptionNames<PutOptions> = {
   startWithinMs: true,
   startBy: true,
 };
-
-/** The options of `cancel`. */
-export interface CancelOptions extends CallOptions {
-  /** Also cancels a running job: `job.signal` aborts, and the job is not run again. Default false. */
-  readonly running?: boolean;
-}
-
-/** @throws SmaltiError `BAD_OPTION` */
-export function readCancelOptions(
-  where: string,
-  options: CancelOptions,
-): { running: boolean; call: CallOptions } {
-  const read = readOptions(where, options, { ...CALL_OPTIONS, running: true });
-  return { running: toBoolean(where, 'running', read.running ?? false), call: callOf(read) };
-}
 
 /** Checks the options, and takes those that are not given from `base`. @throws SmaltiError `BAD_OPTION` */
 export function jobTermsOf(where: string, options: JobOptions, base = NO_TERMS): JobTerms {

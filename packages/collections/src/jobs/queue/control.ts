@@ -3,8 +3,8 @@ import type { CallOptions, ReadOptions } from '../../calls/call-options.ts';
 import { type Changed, integerOf } from '../../calls/results.ts';
 import { type Name, toStored } from '../../calls/stored-text.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
+import { type CancelOptions, readCancelOptions } from '../model/cancel-options.ts';
 import { pageOf, storedId } from '../model/job-info.ts';
-import { type CancelOptions, readCancelOptions } from '../model/job-options.ts';
 
 /** Names a job by its id, or by the `dedupKey` with which it was put. */
 export type JobReference = string | null | { readonly dedupKey: Name };

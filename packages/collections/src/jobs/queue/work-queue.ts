@@ -8,6 +8,7 @@ import type { Name } from '../../calls/stored-text.ts';
 import { StoredKey } from '../../keys/stored-key.ts';
 import { Values } from '../../keys/values.ts';
 import type { EventStream } from '../../waiting/iterators.ts';
+import type { CancelOptions } from '../model/cancel-options.ts';
 import { warnOfCappedBackoff, warnOfIneffective } from '../model/ineffective-options.ts';
 import {
   decodedValue,
@@ -19,7 +20,6 @@ import {
   storedId,
 } from '../model/job-info.ts';
 import {
-  type CancelOptions,
   jobExtrasOf,
   jobTermsOf,
   PUT_OPTIONS,

@@ -19,7 +19,6 @@ import { hasVersion5 } from '../model/queue-state.ts';
 import type { Cancellations } from './cancellations.ts';
 import type { Completions } from './completions.ts';
 import { noteRefusal } from './refusals.ts';
-import type { Steps } from './steps.ts';
 
 type How = Extract<KvPlainCommand, { readonly op: 'settle' }>['how'];
 
@@ -42,7 +41,7 @@ export class JobLease {
   /** Why the attempt has failed, once {@link fail} was called. */
   failure: Failure | undefined;
   /** The attempt's steps, once the handler has used one. */
-  steps: Steps | undefined;
+  steps: { readonly isRunning: boolean; settled(): Promise<void> } | undefined;
   /** True once the group has confirmed the job's completion by {@link done} or by a transaction. */
   isCompleted = false;
   readonly #shutdown: Shutdown;

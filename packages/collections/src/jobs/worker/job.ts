@@ -70,6 +70,7 @@ export class Job<V> {
   readonly #lease: JobLease;
   readonly #values: Values<V>;
   #decoded: { readonly value: V } | null = null;
+  #steps: Steps | undefined;
   #createdAt: Date | undefined;
   #errors: readonly FailedAttempt[] | undefined;
   #traceContext: TraceContext | undefined;
@@ -140,8 +141,9 @@ export class Job<V> {
    * lease is lost; `UnrecoverableError` if the result is not JSON or exceeds 256 KiB, or if the job exceeds 1,000 steps or 1 MiB of them.
    */
   step<T>(name: string, run: () => T | PromiseLike<T>): Promise<T> {
-    this.#lease.steps ??= new Steps(this.#lease);
-    return this.#lease.steps.run(name, run) as Promise<T>;
+    this.#steps ??= new Steps(this.#lease);
+    this.#lease.steps = this.#steps;
+    return this.#steps.run(name, run) as Promise<T>;
   }
 
   /**
