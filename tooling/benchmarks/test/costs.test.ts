@@ -1,15 +1,16 @@
 import { expect, test } from 'vitest';
 import { costTable, type Reading, type Readings } from '../src/costs/meter.ts';
-import { Follower, Leader, loadBuild } from '../src/costs/replicas.ts';
+import { Follower, Leader, loadBuild, passOf } from '../src/costs/replicas.ts';
 import { allWorkloads } from '../src/costs/workloads.ts';
 import { ROOT } from '../src/systems/smalti.ts';
 
 test('every workload of the cost meter succeeds on this build, and a failing command is noticed', async () => {
   const build = await loadBuild(ROOT);
-  for (const { setup, requests } of allWorkloads()) {
-    const [leader, follower] = [await Leader.start(build), new Follower(build)];
-    follower.apply(leader.serve(setup(2)));
-    const log = leader.serve([...requests(0), ...requests(1)]);
+  for (const workload of allWorkloads()) {
+    const { setup, requests, version } = passOf(build, workload, 2);
+    const [leader, follower] = [await Leader.start(build, version), new Follower(build, version)];
+    follower.apply(leader.serve(setup));
+    const log = leader.serve(requests);
     expect(log.length).toBeGreaterThan(0);
     follower.apply(log);
     expect(() => leader.serve([['EVAL', 'return -1', '0']])).toThrow(/entry \d+ failed/);

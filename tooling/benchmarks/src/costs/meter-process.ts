@@ -2,8 +2,8 @@
 import { Session } from 'node:inspector/promises';
 import { getHeapStatistics } from 'node:v8';
 import type { Costs, Reading, Readings } from './meter.ts';
-import { Follower, Leader, type LoadedBuild, loadBuild } from './replicas.ts';
-import { allWorkloads, type Words, type Workload } from './workloads.ts';
+import { Follower, Leader, type LoadedBuild, loadBuild, type Pass, passOf } from './replicas.ts';
+import { allWorkloads, type TypedWorkload, type Workload } from './workloads.ts';
 
 /** Each build runs a workload for this long to warm up, and then for as long again to be timed. */
 const TIMED_MS = 600;
@@ -80,12 +80,8 @@ const gauge = mode === 'counts' ? await countingGauge() : timingGauge;
 const builds = await Promise.all(roots.map(loadBuild));
 
 /** Runs the requests on a new leader and a new follower. */
-async function runPass(
-  build: LoadedBuild,
-  setup: readonly Words[],
-  requests: readonly Words[],
-): Promise<Costs> {
-  const [leader, follower] = [await Leader.start(build), new Follower(build)];
+async function runPass(build: LoadedBuild, { setup, requests, version }: Pass): Promise<Costs> {
+  const [leader, follower] = [await Leader.start(build, version), new Follower(build, version)];
   let log = leader.serve(setup);
   follower.apply(log);
   return {
@@ -105,16 +101,15 @@ function meanOf(passes: readonly Reading[], operations: number): Reading {
 }
 
 /** Returns each build's mean cost of an operation. The builds take turns after each pass, so that a slow phase of the machine hits them alike. */
-async function measure(workload: Workload): Promise<Costs[]> {
+async function measure(workload: Workload | TypedWorkload): Promise<Costs[]> {
   const count = Math.ceil(workload.operations * Number(share));
-  const setup = workload.setup(count);
-  const requests = Array.from({ length: count }, (_, number) => workload.requests(number)).flat();
+  const planned = builds.map((build) => passOf(build, workload, count));
   const passes = builds.map((): Costs[] => []);
   const end = mode === 'counts' ? 0 : performance.now() + TIMED_MS * builds.length * Number(share);
   const turns = [...builds.entries()];
   const minPasses = mode === 'counts' ? 1 : MIN_TIMED_PASSES;
   for (let pass = 0; pass < minPasses || performance.now() < end; pass++) {
-    for (const [at, build] of turns) passes[at]?.push(await runPass(build, setup, requests));
+    for (const [at, build] of turns) passes[at]?.push(await runPass(build, planned[at] as Pass));
     // A pass pays for collecting the garbage of the one before, so no build may always run first.
     turns.reverse();
   }

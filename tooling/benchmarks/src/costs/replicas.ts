@@ -1,6 +1,13 @@
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { START_TIME, type Words } from './workloads.ts';
+import {
+  type Command,
+  type Result,
+  START_TIME,
+  type TypedWorkload,
+  type Words,
+  type Workload,
+} from './workloads.ts';
 
 /** A client sends this many requests at once. */
 const PIPELINE_REQUESTS = 16;
@@ -12,11 +19,10 @@ const FORK_LIMITS = { maxCommandBytes: 1024 * 1024, maxMs: 60_000 };
 const MACHINE_VERSION = 4;
 
 /* The meter loads any checkout by its path, so these types state what it needs of every build. */
-type Command = { readonly op: string };
-type Result = { readonly kind: string; readonly message?: string; readonly results?: readonly Result[] };
 type Context = { readonly time: number; readonly at: { readonly index: number }; readonly version: number };
 
 interface Machine {
+  readonly version: number;
   readonly commands: { encode(command: Command): Uint8Array; decode(bytes: Uint8Array): Command };
   apply(command: Command, context: Context): Result & { readonly values?: readonly string[] };
   keepRecentChanges(): void;
@@ -47,12 +53,37 @@ export async function loadBuild(root: string): Promise<LoadedBuild> {
   return { ...(await load('keyspace/dist/index.js')), TABLE, engine: new LuaEngine(console) };
 }
 
+/** The requests of one pass, and the machine version at which they run. */
+export interface Pass {
+  readonly setup: readonly Words[];
+  readonly requests: readonly (Words | Command)[];
+  readonly version?: number;
+}
+
+export function passOf(build: LoadedBuild, workload: Workload | TypedWorkload, count: number): Pass {
+  if ('perform' in workload) return recordPass(build, workload, count);
+  const requests = Array.from({ length: count }, (_, number) => workload.requests(number)).flat();
+  return { setup: workload.setup(count), requests };
+}
+
+/** Performs a workload, and returns its commands. Another replica gives them the same results. */
+function recordPass(build: LoadedBuild, workload: TypedWorkload, count: number): Pass {
+  const { version } = new build.KvMachine();
+  const [replica, requests] = [new Follower(build, version), [] as Command[]];
+  workload.perform(count, (command) =>
+    replica.machine.apply(command, replica.contextOf(requests.push(command))),
+  );
+  return { setup: [], requests, version };
+}
+
 /** A state machine that decodes and applies log entries. */
 export class Follower {
   readonly machine: Machine;
+  readonly #version: number;
   #index = 0;
 
-  constructor(build: LoadedBuild) {
+  constructor(build: LoadedBuild, version = MACHINE_VERSION) {
+    this.#version = version;
     this.machine = new build.KvMachine();
     this.machine.keepRecentChanges();
   }
@@ -60,7 +91,7 @@ export class Follower {
   /** Returns the context of the entry that is `ahead` entries after the last applied one. */
   contextOf(ahead: number): Context {
     const index = this.#index + ahead;
-    return { time: START_TIME + (index >> 4), at: { index }, version: MACHINE_VERSION };
+    return { time: START_TIME + (index >> 4), at: { index }, version: this.#version };
   }
 
   /** @throws Error if a command fails, because its cost would then mean nothing. */
@@ -83,9 +114,9 @@ export class Leader {
   readonly #preparer: Preparer;
   readonly #connection = { db: 0, protocol: 2, server: { machineVersion: MACHINE_VERSION } };
 
-  private constructor(build: LoadedBuild) {
+  private constructor(build: LoadedBuild, version?: number) {
     this.#build = build;
-    this.#replica = new Follower(build);
+    this.#replica = new Follower(build, version);
     const { machine } = this.#replica;
     this.#preparer = new build.ScriptPreparer({
       machine,
@@ -94,17 +125,19 @@ export class Leader {
     });
   }
 
-  static start(build: LoadedBuild): Promise<Leader> {
-    const leader = new Leader(build);
+  static start(build: LoadedBuild, version?: number): Promise<Leader> {
+    const leader = new Leader(build, version);
     return new Promise((resolve) => leader.#preparer.isReady(() => resolve(leader)));
   }
 
   /** Runs the requests, and returns their log entries. */
-  serve(requests: readonly Words[]): Uint8Array[] {
+  serve(requests: Pass['requests']): Uint8Array[] {
     const log: Uint8Array[] = [];
     for (let at = 0; at < requests.length; at += PIPELINE_REQUESTS) {
       const entries = this.#propose(
-        requests.slice(at, at + PIPELINE_REQUESTS).map((words) => this.#parse(words)),
+        requests
+          .slice(at, at + PIPELINE_REQUESTS)
+          .map((each) => this.#limit('op' in each ? each : this.#parse(each))),
       );
       this.#replica.apply(entries);
       log.push(...entries);
@@ -118,6 +151,10 @@ export class Leader {
     const reply = this.#build.TABLE.get(words[0]?.toLowerCase() ?? '')?.run(call);
     const [command] = steps;
     if (command === undefined) throw new Error(`${words[0]} was refused: ${reply}`);
+    return command;
+  }
+
+  #limit(command: Command): Command {
     return this.#build.demandsOf(command).dependsOnState
       ? ({ ...command, limits: LIMITS } as Command)
       : command;

@@ -4,6 +4,19 @@ import { createRequire } from 'node:module';
 /** A Redis request: the command's name and its arguments, as latin1 strings. */
 export type Words = readonly string[];
 
+export type Command = { readonly op: string; readonly [field: string]: unknown };
+export type Result = {
+  readonly kind: string;
+  readonly results?: readonly Result[];
+  readonly jobs?: readonly { readonly id: string; readonly token: number }[];
+};
+
+/** The commands of the typed API whose cost the meter reports in one line. They run at the newest machine version of each build. */
+export interface TypedWorkload extends Pick<Workload, 'name' | 'operations'> {
+  /** Performs `count` operations on an empty state. The meter records the commands, and measures their repetition. */
+  perform(count: number, execute: (command: Command) => Result): void;
+}
+
 /** The Redis requests whose cost the meter reports in one line. */
 export interface Workload {
   readonly name: string;
@@ -99,8 +112,37 @@ function bullmqJob(): Workload {
   };
 }
 
+/** Puts, takes and completes plain jobs of Smalti's own queue, `atOnce` in each command. */
+function smaltiJobs(atOnce: number): TypedWorkload {
+  const [name, terms] = ['mails', { attempts: 0, leaseMs: 0, maxLostLeases: 0 }];
+  const extras = { priority: 0, keepResultMs: 0, timeLimitMs: 0, backoff: null };
+  const unkeyed = { dedupUntil: 'finished', dedupMs: null, keys: [], dedupKeys: [] };
+  const put = {
+    op: 'addjobs',
+    name,
+    delay: 0,
+    terms,
+    extras,
+    ...unkeyed,
+    payloads: times(atOnce, () => '{"to":"ada"}'),
+  };
+  return {
+    name: `Smalti job, ${atOnce} at once`,
+    operations: 1_000,
+    perform(count, execute) {
+      let leases: unknown[] = [];
+      for (let done = 0; done < count; done += atOnce) {
+        execute(put);
+        const { results } = execute({ op: 'finishjobs', name, leases, next: [terms, atOnce] });
+        leases = (results?.[0]?.jobs ?? []).map(({ id, token }) => [id, token]);
+      }
+      execute({ op: 'finishjobs', name, leases, next: null });
+    },
+  };
+}
+
 /** Returns all workloads, in the order of the report. */
-export function allWorkloads(): Workload[] {
+export function allWorkloads(): (Workload | TypedWorkload)[] {
   return [
     command('SET', (number) => ['SET', `key:${number}`, `${number}`.padEnd(112, '.')]),
     command('HSET, 6 fields', (number) => hset(`job:${number}`)),
@@ -122,5 +164,7 @@ export function allWorkloads(): Workload[] {
     command('XADD', (number) => ['XADD', 'events', '*', 'event', 'completed', 'jobId', `${number}`]),
     command("EVAL 'return 1'", () => ['EVAL', 'return 1', '0']),
     bullmqJob(),
+    smaltiJobs(1),
+    smaltiJobs(100),
   ];
 }

@@ -18,6 +18,11 @@ const CONCURRENCIES: Tasks = {
   'concurrency 10': { ...BUSY, concurrency: 10, jobs: 15_000 },
   'concurrency 100': BUSY,
 };
+/** The load program of another checkout may not know families, so only this checkout and BullMQ run them. */
+const WITH_FAMILIES: Tasks = {
+  ...CONCURRENCIES,
+  'a parent with 1,000 children': { ...BUSY, jobs: 20_000, children: 1_000 },
+};
 /** Queues from earlier measurements stay in memory, so the small sizes are measured first. */
 const SIZES: Tasks = {
   'no backlog': BUSY,
@@ -70,7 +75,7 @@ function apart<S extends Server>(
   return (size) =>
     withProgram(start(), PROGRAM, argsOf, async (worker, { pids }) => {
       await worker.next();
-      return measureAll(CONCURRENCIES, size, true, (task) => loadThrough(worker, pids, task));
+      return measureAll(WITH_FAMILIES, size, true, (task) => loadThrough(worker, pids, task));
     });
 }
 
@@ -85,9 +90,9 @@ export function jobsRow([, ...others]: readonly Build[]): Row {
     title: 'Jobs that do nothing, one worker, three processes',
     unit: 'a second',
     each: 'job',
-    lines: Object.keys(CONCURRENCIES),
+    lines: Object.keys(WITH_FAMILIES),
     contenders: [
-      member(CONCURRENCIES),
+      member(WITH_FAMILIES),
       ...others.map((build) => member(CONCURRENCIES, build)),
       { name: 'connectSmalti', about: 'the worker is a client of the leader', needs: [], measure: client },
       { ...REDIS, name: 'BullMQ on redis', measure: bullmq },

@@ -2,6 +2,7 @@
  * For each task on its input, this program works through a backlog of no-op jobs. `node job-load.ts member PLACE` runs one of three
  * members, `node job-load.ts client PORT` runs a client of the leader, and `node job-load.ts bullmq PORT` runs BullMQ.
  */
+import { EventEmitter, once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { type Collections, connectSmalti, type Smalti } from 'smalti';
 import { Window } from '../load/window.ts';
@@ -17,21 +18,31 @@ export interface JobTask {
   readonly backlog: number;
   /** The jobs are spread over this many keys; 0 for none. */
   readonly keys: number;
+  /** If set, the jobs are children of parents, this many for each. One family runs at a time, and its put is timed too. */
+  readonly children?: number;
 }
 
 interface Queue {
   add(values: readonly number[]): Promise<unknown>;
+  /** Adds the children, and a job with the value {@link PARENT} that waits for them. */
+  addFamily(children: readonly number[]): Promise<unknown>;
   /** Runs a worker until the signal aborts. */
-  work(handler: () => void, signal: AbortSignal): Promise<void>;
+  work(handler: (value: number) => void, signal: AbortSignal): Promise<void>;
 }
 
 const JOBS_PER_PUT = 1_000;
+const PARENT = -1;
 
 function smaltiQueue(smalti: Collections, name: string, { concurrency, keys }: JobTask): Queue {
   const queue = smalti.queue<number>(name);
   return {
     add: (values) => queue.putAll(values, keys === 0 ? {} : { key: (value) => `tenant ${value % keys}` }),
-    work: (handler, signal) => queue.work(handler, { concurrency, signal }),
+    addFamily: (children) =>
+      smalti.transaction((tx) => {
+        tx.on(queue).putAll(children, { batch: name });
+        tx.on(queue).put(PARENT, { after: name });
+      }),
+    work: (handler, signal) => queue.work((job) => handler(job.value), { concurrency, signal }),
   };
 }
 
@@ -39,12 +50,20 @@ async function bullmqQueue(port: number, name: string, { concurrency }: JobTask)
   const bullmq = await import('bullmq');
   const connection = { host: '127.0.0.1', port };
   const queue = new bullmq.Queue(name, { connection, defaultJobOptions: { removeOnComplete: true } });
+  const flows = new bullmq.FlowProducer({ connection });
+  const flowJob = (data: number) => ({
+    name: 'job',
+    queueName: name,
+    data,
+    opts: { removeOnComplete: true },
+  });
   return {
+    addFamily: (children) => flows.add({ ...flowJob(PARENT), children: children.map(flowJob) }),
     add: (values) => queue.addBulk(values.map((data) => ({ name: 'job', data }))),
     async work(handler, signal) {
-      const worker = new bullmq.Worker(name, async () => handler(), { connection, concurrency });
+      const worker = new bullmq.Worker(name, async (job) => handler(job.data), { connection, concurrency });
       await new Promise((resolve) => signal.addEventListener('abort', resolve));
-      await Promise.all([worker.close(), queue.close()]);
+      await Promise.all([worker.close(), queue.close(), flows.close()]);
     },
   };
 }
@@ -69,6 +88,28 @@ async function run(queue: Queue, { jobs, backlog }: JobTask): Promise<void> {
   say(figures);
 }
 
+async function runFamilies(queue: Queue, { jobs, children = 1 }: JobTask): Promise<void> {
+  const [window, stop, parents] = [new Window([]), new AbortController(), new EventEmitter()];
+  const working = queue.work((value) => {
+    window.note(0, 1);
+    if (value === PARENT) parents.emit('start');
+  }, stop.signal);
+  const values = Array.from({ length: children }, (_, i) => i);
+  const runJobs = async (count: number): Promise<void> => {
+    for (let done = 0; done < count; done += children)
+      await Promise.all([once(parents, 'start'), queue.addFamily(values)]);
+  };
+  await runJobs(jobs / 5);
+  say({});
+  window.begin();
+  await runJobs(jobs);
+  const figures = window.end();
+  say({});
+  stop.abort();
+  await working;
+  say(figures);
+}
+
 const [kind, place = ''] = process.argv.slice(2);
 const member: Smalti | null = kind === 'member' ? await openMember(place) : null;
 const smalti = kind === 'client' ? await connectSmalti(`127.0.0.1:${place}`) : member;
@@ -76,5 +117,6 @@ say({ leads: member?.group.status().role === 'leader' } satisfies Ready);
 let queues = 0;
 for await (const line of createInterface({ input: process.stdin })) {
   const [task, name] = [JSON.parse(line) as JobTask, `queue-${queues++}`];
-  await run(smalti ? smaltiQueue(smalti, name, task) : await bullmqQueue(Number(place), name, task), task);
+  const queue = smalti ? smaltiQueue(smalti, name, task) : await bullmqQueue(Number(place), name, task);
+  await (task.children === undefined ? run(queue, task) : runFamilies(queue, task));
 }
