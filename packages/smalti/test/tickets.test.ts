@@ -58,6 +58,28 @@ async function connect(ticket: ConnectOptions['ticket']) {
 }
 
 describe('a client with a ticket', PATIENT, () => {
+  it('needs a grant on a batch to add to it, wait for it, read it or cancel it, but not to work on it', async () => {
+    const client = await connect(await issue({ put: ['photos'], work: ['photos'], batch: ['ada:*'] }));
+    const [queue, foreign] = [client.queue('photos'), client.batch('bob:1')];
+    await member.queue('photos').put('of bob', { batch: 'bob:1' });
+    const calls = [
+      () => queue.putAll([], { batch: 'bob:1' }),
+      () => queue.put(1, { batch: 'ada:1', after: foreign }),
+      () => client.transaction((tx) => tx.on(queue).put(1, { batch: 'bob:1' })),
+      () => client.queue('other').put(1, { batch: 'ada:1' }),
+      () => foreign.status(),
+      () => foreign.cancel(),
+    ];
+    for (const call of calls) await expect(call(), String(call)).rejects.toMatchObject(DENIED);
+    const job = await queue.take();
+    await job?.done({ result: await job.step('resize', () => 'small') });
+    expect((await member.batch('bob:1').members().next()).value).toMatchObject({ result: 'small' });
+    const { ids } = await queue.putAll([1, 2], { batch: 'ada:1', startWithinMs: 60_000 });
+    await queue.put(3, { after: 'ada:1' });
+    expect(ids?.map((id) => id.split('-')[1])).not.toEqual(['0', '1']);
+    expect(await client.batch('ada:1').cancel()).toMatchObject({ cancelled: 3 });
+  });
+
   it('cannot derive the ids of other jobs from its own, and the jobs stay in order', async () => {
     const own = (await connect(await issue({ put: ['exports'] }))).queue<number>('exports');
     const all = member.queue<number>('exports');

@@ -6,6 +6,7 @@ import { SmaltiSessionStore } from '../src/adapters/express-session.ts';
 import { SmaltiKeyvStore } from '../src/adapters/keyv.ts';
 import { createAdapter } from '../src/adapters/socket-io.ts';
 import {
+  type Batch,
   type Collections,
   cborCodec,
   connectSmalti,
@@ -52,7 +53,7 @@ interface Objects extends ReturnType<typeof objectsOf> {
   readonly client: Omit<SmaltiClient, keyof Collections>;
 }
 
-type Shaped<T> = Exclude<Extract<T, object>, Uint8Array | Date | ((...given: never) => unknown)>;
+type Shaped<T> = Exclude<Extract<T, object>, Uint8Array | Date | Batch | ((...given: never) => unknown)>;
 
 /** An object must have each of its optional members that is a list or an object itself. */
 type Complete<T> = T extends Iterable<unknown> | ((...given: never) => unknown)

@@ -25,7 +25,7 @@ import { ScriptFork } from '../../src/machine/scripts/script-fork.ts';
 import { DATA_TYPES } from '../../src/storage/data-types.ts';
 import { textItem } from '../../src/storage/items/value.ts';
 import { QUEUE_PARTS } from '../../src/types/jobs/queue-keys.ts';
-import { overlaps } from '../../src/wire.ts';
+import { decodeLinks, overlaps, queueKey } from '../../src/wire.ts';
 import type { Op } from './generators.ts';
 import { AMPLE_LIMITS, apply, type Entry, isScriptStep, isStep, Sequence } from './sequence.ts';
 import { hasSameMembers, idOf, type Place, type StoredKey, StoredState } from './stored-state.ts';
@@ -122,9 +122,9 @@ const PROPERTIES: Readonly<Record<string, (step: Step) => void>> = {
     query,
   }) {
     const mayRead = (touches: Touches) => (key: StoredKey) => isShared(key) || isGranted(touches, key, false);
-    assert.deepEqual(after.restore(mayRead(touchesOf(query))).query(query), machine.query(query));
+    assert.deepEqual(after.restore(mayRead(reachOf(query, after))).query(query), machine.query(query));
     if (entry.command === null) return;
-    const touches = touchesOf(entry.command);
+    const touches = reachOf(entry.command, before);
     const written = liveBefore.differences(liveAfter);
     assert.deepEqual(idsOf(written.filter((key) => !isShared(key) && !isGranted(touches, key, true))), []);
     assert.deepEqual(apply(before.restore(mayRead(touches)), entry), result);
@@ -360,6 +360,20 @@ function isShared(stored: StoredKey): boolean {
 }
 
 const QUEUE_PREFIXES: readonly string[] = Object.values(QUEUE_PARTS).map(([prefix]) => prefix);
+
+/** Returns an operation's touches. Reading or cancelling a batch also reaches the queues that have jobs of that batch. */
+function reachOf(operation: KvCommand | KvQuery, state: StoredState): Touches {
+  const touches = touchesOf(operation);
+  if (touches === 'all' || (operation.op !== 'getbatch' && operation.op !== 'cancelbatch')) return touches;
+  const isLinked = (item: string): boolean => {
+    const { batch, after } = decodeLinks(item.slice(1));
+    return touches.some(([, name]) => name === batch?.name || name === after?.name);
+  };
+  return [...state.keys.values()]
+    .filter(({ place, key }) => place === 'system' && key.startsWith(queueKey('links', '')))
+    .filter(({ members }) => [...members.values()].some(isLinked))
+    .map(({ key }) => ['work', key.slice(1)]);
+}
 
 /** Returns true if a ticket with exactly these rights may read the key, or write it. */
 function isGranted(touches: Touches, { place, key }: StoredKey, writes: boolean): boolean {

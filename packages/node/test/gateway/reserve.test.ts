@@ -125,6 +125,21 @@ describe('while memory is full', () => {
     expect(fullAfter(...before).exhaust(command)).toBeLessThanOrEqual(RESERVE / 2 + 1_000);
   });
 
+  it('steps are recorded on three eighths of the reserve, which leaves room for locks, and a job that ends returns its share', () => {
+    const { exhaust, send, take } = fullAfter(jobs);
+    const leases = [take(), take()].filter((lease) => lease !== undefined);
+    const save = (at: number) =>
+      ({ op: 'savestep', ...leases[at % 2], step: `${at}`, result: long(at, 50_000) }) as KvCommand;
+    const grown = exhaust(save);
+    expect([grown > RESERVE / 4, grown <= (3 * RESERVE) / 8, send(lock('a')) !== null]).toEqual([
+      true,
+      true,
+      true,
+    ]);
+    send({ op: 'finish', ...leases[0], result: '' } as KvCommand);
+    expect(send(save(101))).toEqual({ kind: 'integer', value: 1 });
+  });
+
   it('rate limits take at most a quarter of the reserve', () => {
     const consume = {
       op: 'limit',
