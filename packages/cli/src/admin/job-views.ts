@@ -1,5 +1,6 @@
 import { DEFAULT_QUEUE_LIMITS, type QueueLimitsView } from '@smalti/keyspace/wire';
 import type {
+  BatchListing,
   Excerpt,
   JobListing,
   JobSummary,
@@ -28,6 +29,8 @@ export function showListing(command: ListCommand, listing: Listing): string {
   switch (command.name) {
     case 'queues':
       return showQueues(listing as QueueListing);
+    case 'batches':
+      return showBatches(listing as BatchListing);
     case 'schedules':
       if (command.schedule !== null) return (listing as ScheduleListing).schedules.map(showSchedule).join('');
       return command.queue === null
@@ -71,6 +74,8 @@ export function showChange(command: ChangeCommand, { changed, done, id }: JobsCh
       const [verb, states] = JOB_CHANGES[command.name];
       const sum = `${verb} ${jobCount(changed)} of ${queue}`;
       if (!done) return sum + timedOut;
+      if (command.name === 'retry-jobs' && command.state === 'delayed')
+        return `${sum}; any job that waits for a batch stays delayed`;
       const skipped = new Set(command.ids).size - changed;
       return skipped > 0 ? `${sum}; ${skipped} not found among the ${states}` : sum;
     }
@@ -78,7 +83,7 @@ export function showChange(command: ChangeCommand, { changed, done, id }: JobsCh
 }
 
 const JOB_CHANGES = {
-  'retry-jobs': ['retried', 'dead or delayed jobs'],
+  'retry-jobs': ['retried', 'dead or delayed jobs, or waiting for a batch'],
   'cancel-jobs': ['cancelled', 'running, delayed or waiting jobs, or already cancelled'],
   'delete-jobs': ['deleted', 'dead, delayed or waiting jobs'],
 } as const;
@@ -108,6 +113,20 @@ function showQueues({ queues, time }: QueueListing): string {
     workersOf(queue),
   ]);
   return tableOf('queues', head, rows);
+}
+
+function showBatches({ batches }: BatchListing): string {
+  const head = ['BATCH', 'RUN', 'STARTED', 'STATE', 'COMPLETED', 'UNFINISHED', 'FAILED', 'HELD', 'MEMORY'];
+  const rows = batches.map(({ name, run, createdAt, hasEnded, completed, unfinished, failed, ...batch }) => [
+    name,
+    String(run),
+    timeCell(createdAt),
+    hasEnded ? 'ended' : 'open',
+    `${completed}/${completed + unfinished + failed}`,
+    ...[unfinished, failed, batch.held].map(String),
+    showBytes(batch.bytes),
+  ]);
+  return tableOf('batches', head, rows);
 }
 
 export function stateOf({ paused, pausedUntil }: QueueSummary): string {
@@ -141,14 +160,23 @@ function showLimit(value: NonNullable<QueueLimitsView[keyof QueueLimitsView]>): 
   return retention.filter(Boolean).join(' ');
 }
 
+/** A list of jobs has each of these columns only if a job has a value for it. */
+const OPTIONAL_COLUMNS: Readonly<Record<string, (job: JobSummary) => string | undefined>> = {
+  BATCH: ({ batch }) => batch?.name,
+  'WAITS FOR': ({ after }) => after?.name,
+  'START BY': ({ startBy }) => (startBy == null ? undefined : timeCell(startBy)),
+};
+
 function showJobs({ jobs, queue }: JobListing, state: string): string {
   const isDead = state === 'dead';
   const hasErrors = isDead || jobs.some(({ errors = [] }) => errors.length > 0);
   const isRunning = state === 'running';
+  const optional = Object.entries(OPTIONAL_COLUMNS).filter(([, cell]) => jobs.some(cell));
   const rows = jobs.map((job) => [
     job.id,
     timeCell(job.createdAt),
     String(job.attempts),
+    ...optional.map(([, cell]) => shortened(cell(job) ?? NONE)),
     shortened(textOf(job.data ?? job.result)),
     ...(hasErrors ? [shortened(job.reason ?? job.errors?.at(-1)?.reason ?? NONE)] : []),
     ...(isRunning ? [jobStateOf(job)] : []),
@@ -157,6 +185,7 @@ function showJobs({ jobs, queue }: JobListing, state: string): string {
     'ID',
     'CREATED',
     'ATTEMPTS',
+    ...optional.map(([title]) => title),
     'DATA',
     ...(hasErrors ? ['ERROR'] : []),
     ...(isRunning ? ['STATE'] : []),
@@ -176,14 +205,19 @@ function jobStateOf({ state, cancelling }: JobSummary): string {
 }
 
 function showJob(job: JobSummary): string {
+  const { batch, after, startBy } = job;
+  const condition = job.state === 'dead' ? ' after a retry' : '';
   const fields = {
     id: job.id,
     state: jobStateOf(job),
     attempts: `${job.attempts}${job.lostLeases > 0 ? ` (${job.lostLeases} lost their lease)` : ''}`,
     priority: job.priority === 0 ? null : String(job.priority),
     key: job.key,
+    batch: batch ? `${batch.name} (run ${batch.run})` : null,
+    'waits for': after ? `batch ${after.name} (run ${after.run})${condition}` : null,
     created: timeCell(job.createdAt),
     due: job.dueAt === null ? null : timeCell(job.dueAt),
+    'start by': startBy == null ? null : timeCell(startBy),
     ended: job.endedAt === null ? null : timeCell(job.endedAt),
     data: job.data && textOf(job.data),
     progress: job.progress && textOf(job.progress),

@@ -1,5 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { JobListing, JobsChanged, Listing, QueueListing, ScheduleListing } from '@smalti/node/view';
+import type {
+  BatchListing,
+  JobListing,
+  JobsChanged,
+  Listing,
+  QueueListing,
+  ScheduleListing,
+} from '@smalti/node/view';
 import { type AdminRequest, type Body, type Failure, listOf } from '../requests/http-request.ts';
 import { printFailure } from '../requests/print-failure.ts';
 import type { AdminSettings } from '../settings/admin-settings.ts';
@@ -20,7 +27,7 @@ class RequestFailed extends Error {
   }
 }
 
-/** Runs a command on queues, jobs, schedules or locks, and prints the outcome. Returns the exit code. */
+/** Runs a command on queues, jobs, batches, schedules or locks, and prints the outcome. Returns the exit code. */
 export async function runJobCommand(
   command: JobCommand,
   settings: AdminSettings,
@@ -44,6 +51,10 @@ async function list(command: ListCommand, settings: AdminSettings, output: Outpu
   }
   if (command.name === 'jobs' && command.id !== null && (listing as JobListing).jobs.length === 0) {
     const message = `job ${command.id} not found in queue ${command.queue}: it may have completed`;
+    throw new RequestFailed({ code: 'NOT_FOUND', message, outcome: null, reason: null });
+  }
+  if (command.name === 'batches' && command.batch !== null && !(listing as BatchListing).batches.length) {
+    const message = `batch ${command.batch} not found: it may have expired; smalti batches lists the names`;
     throw new RequestFailed({ code: 'NOT_FOUND', message, outcome: null, reason: null });
   }
   if (command.name === 'schedules' && command.schedule !== null) {
@@ -77,6 +88,7 @@ async function readPages(command: ListCommand, settings: AdminSettings): Promise
     const isStored = command.name === 'schedules' && command.queue !== null;
     if (command.name === 'jobs')
       parameters.push(queryOf({ queue: command.queue, state: command.state, id: command.id, limit }));
+    if (command.name === 'batches') parameters.push(queryOf({ batch: command.batch, limit }));
     if (command.name === 'schedules')
       parameters.push(
         queryOf({ queue: command.queue, schedule: command.schedule, limit: isStored ? limit : null }),

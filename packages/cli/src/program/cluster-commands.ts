@@ -73,6 +73,7 @@ export function addAdminCommands(program: Command, run: Run): void {
     'List the jobs of a queue, or show one job with its data and stack.',
     DEFAULT_JOB_LIMIT,
   ).option('--state <state>', 'waiting, delayed, running, dead, completed or cancelled (default: waiting)');
+  list('batches', ' [name]', 'List the batches of jobs with their progress, newest first, or show one.');
   list(
     'schedules',
     ' [name]',

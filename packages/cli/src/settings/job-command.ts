@@ -1,8 +1,10 @@
 import { checks, type Flags, take, UsageError } from '@smalti/node/internal';
 
-/** A command that lists queues, jobs, schedules or locks. It prints at most `limit` rows. */
+/** A command that lists queues, jobs, batches, schedules or locks. It prints at most `limit` rows. */
 export type ListCommand = { readonly limit: number } & (
   | { readonly name: 'locks' }
+  /** With `batch`, it shows only the newest run of that name. */
+  | { readonly name: 'batches'; readonly batch: string | null }
   /** With `queue`, it lists that queue's stored schedules instead of the declared ones. With `schedule`, it shows only that one. */
   | { readonly name: 'schedules'; readonly queue: string | null; readonly schedule: string | null }
   /** The throughput is measured over `sampleMs`, or not at all if that is 0. */
@@ -35,6 +37,7 @@ export type JobCommand = ListCommand | ChangeCommand;
 const NAMES: readonly string[] = [
   'queues',
   'jobs',
+  'batches',
   'schedules',
   'locks',
   'pause-queue',
@@ -75,6 +78,8 @@ export function jobCommandOf(name: JobCommand['name'], words: readonly string[],
       return { name, limit, sampleMs: take(flags, 'sample', checks.duration(0, MAX_SAMPLE_MS), 1_000) };
     case 'schedules':
       return { name, limit, queue, schedule: words[0] ?? null };
+    case 'batches':
+      return { name, limit, batch: words[0] ?? null };
     case 'locks':
       return { name, limit };
     case 'jobs':

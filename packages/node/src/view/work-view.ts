@@ -1,7 +1,7 @@
-/** The responses of `/queues`, `/jobs`, `/schedules`, `/stored-schedules` and `/locks`.
+/** The responses of `/queues`, `/jobs`, `/batches`, `/schedules`, `/stored-schedules` and `/locks`.
  * Optional fields are absent on nodes of release 0.3.0. Times are calendar time, in milliseconds since 1970. Texts come from users. */
 
-import type { QueueLimitsView } from '@smalti/keyspace/wire';
+import type { BatchView, QueueLimitsView } from '@smalti/keyspace/wire';
 
 export type { QueueLimitsView, Rate } from '@smalti/keyspace/wire';
 
@@ -68,7 +68,7 @@ export interface JobSummary {
   readonly priority: number;
   readonly key: string | null;
   readonly createdAt: number;
-  /** When a delayed job is due. */
+  /** When a delayed job is due. It is null while the job waits for a batch. */
   readonly dueAt: number | null;
   /** When the job completed, died or was cancelled. */
   readonly endedAt: number | null;
@@ -84,6 +84,12 @@ export interface JobSummary {
   readonly errors?: readonly { readonly attempt: number; readonly at: number; readonly reason: string }[];
   /** True for a running job that was cancelled, until its attempt ends. */
   readonly cancelling?: boolean;
+  /** The batch of which a live or dead job is a member. Nodes up to release 0.4.0 leave out this field and the next two. */
+  readonly batch?: NamedBatch | null;
+  /** The batch for which a delayed job waits, or for which a dead job would wait after a retry. */
+  readonly after?: NamedBatch | null;
+  /** The job dies unless it starts before this time. */
+  readonly startBy?: number | null;
 }
 
 export interface JobListing extends Listing {
@@ -91,6 +97,17 @@ export interface JobListing extends Listing {
   readonly jobs: readonly JobSummary[];
   /** The declared schedule that feeds the queue. */
   readonly schedule?: ScheduleFacts | null;
+}
+
+export interface NamedBatch extends Named {
+  /** Distinguishes the runs of one name. A later run has a greater number. */
+  readonly run: number;
+}
+
+export interface BatchSummary extends NamedBatch, BatchView {}
+
+export interface BatchListing extends Listing {
+  readonly batches: readonly BatchSummary[];
 }
 
 /** The response to a request that changes a queue, its jobs or a schedule. */

@@ -9,6 +9,7 @@ import { binaryParameter, wholeNumber } from '../http-requests/parameters.ts';
 import { type HttpEnv, rawPath } from '../http-requests/raw-path.ts';
 import {
   attentionPage,
+  batchPage,
   jobPage,
   lockPage,
   type Page,
@@ -16,6 +17,7 @@ import {
   queuePage,
   queueView,
   schedulePage,
+  singleBatchPage,
   singleJobPage,
   storedSchedulePage,
 } from '../listings/listings.ts';
@@ -32,7 +34,7 @@ const OF_QUEUES: Limitations = [
 ];
 
 /**
- * `/queues`, `/jobs`, `/schedules`, `/stored-schedules` and `/locks`. They read the local state, and have the same access checks as the
+ * `/queues`, `/jobs`, `/batches`, `/schedules`, `/stored-schedules` and `/locks`. They read the local state, and have the same access checks as the
  * dashboard's list of keys.
  */
 export function listingRoutes(service: KvService, access: Access, token: string | null): Hono<HttpEnv> {
@@ -87,6 +89,11 @@ export function listingRoutes(service: KvService, access: Access, token: string 
     ];
     return jobPage(from, name, state, after, limitOf(context, 'jobs'));
   });
+  list('/batches', [[5, 'batches need version 6']], (context, from) => {
+    const name = binaryParameter(context, 'batch');
+    if (name !== null) return singleBatchPage(from, { name, run: runOf(context, 'run') ?? 0 });
+    return batchPage(from, runOf(context, 'after'), limitOf(context, 'batches'));
+  });
   list(
     '/schedules',
     [
@@ -107,6 +114,11 @@ export function listingRoutes(service: KvService, access: Access, token: string 
     lockPage(from, binaryParameter(context, 'after')),
   );
   return app;
+}
+
+function runOf(context: Context<HttpEnv>, name: string): number | null {
+  const text = context.req.query(name);
+  return text === undefined ? null : wholeNumber(name, text, Number.MAX_SAFE_INTEGER, 'the run of a batch');
 }
 
 function limitOf(context: Context<HttpEnv>, rows: string): number {

@@ -105,6 +105,13 @@ export const HTTP_ROUTES: readonly HttpRoute[] = [
   },
   {
     method: 'GET',
+    path: '/batches',
+    needs: 'password',
+    answer:
+      'A page of the batches with their progress, newest first, up to `?limit=N` (default 20, at most 100). `?batch=NAME` returns only the newest run of that name, or the one in `&run=RUN`.',
+  },
+  {
+    method: 'GET',
     path: '/schedules',
     needs: 'password',
     answer:

@@ -33,6 +33,7 @@ const KEYSPACE_PATHS = [
   '/queues',
   '/queues/attention',
   '/jobs',
+  '/batches',
   '/schedules',
   '/stored-schedules',
   '/locks',

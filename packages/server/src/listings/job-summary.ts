@@ -1,6 +1,7 @@
 import { createdAt, formatJobId, type JobView } from '@smalti/keyspace/wire';
 import { storedText } from '@smalti/node/internal';
 import type { Excerpt, JobSummary } from '@smalti/node/view';
+import { named } from './queue-summary.ts';
 
 const MAX_REASON_BYTES = 4_096;
 const MAX_STACK_LENGTH = 16_384;
@@ -17,7 +18,8 @@ export function jobSummary(
   maxBytes: number,
   leadMs: number,
 ): JobSummary {
-  const { id, state, attempt, lostLeases, priority, key, progress, result, reason, error } = view;
+  const { id, state, attempt, lostLeases, priority, key, progress, result, reason, error, batch, after } =
+    view;
   const at = view.at === undefined ? null : view.at - leadMs;
   return {
     id: formatJobId(id),
@@ -27,7 +29,7 @@ export function jobSummary(
     priority,
     key: key === '' ? null : storedText(key),
     createdAt: createdAt(id) - leadMs,
-    dueAt: state === 'delayed' ? at : null,
+    dueAt: state === 'delayed' && after === undefined ? at : null,
     endedAt: state === 'delayed' ? null : at,
     data: payload === null ? null : excerptOf(payload, maxBytes),
     progress: progress ? excerptOf(progress, maxBytes) : null,
@@ -40,6 +42,9 @@ export function jobSummary(
       reason: storedText(each.reason),
     })),
     cancelling: view.isCancelling === true,
+    batch: batch ? { ...batch, ...named(batch.name) } : null,
+    after: after ? { ...after, ...named(after.name) } : null,
+    startBy: view.startBy === undefined ? null : view.startBy - leadMs,
   };
 }
 

@@ -1,14 +1,19 @@
 import { nextOccurrenceOf } from '@smalti/collections/cron';
 import type { KvMachine, KvQuery, KvResult, LockView } from '@smalti/keyspace';
 import {
+  type BatchPage,
+  type BatchView,
   type JobPage,
   type JobState,
   type QueueView,
+  type RunReference,
   SCHEDULE_QUEUE_PREFIX,
   type StoredSchedulePage,
 } from '@smalti/keyspace/wire';
 import { type ClusterWorkers, percentEncoded, queryJson, storedText } from '@smalti/node/internal';
 import type {
+  BatchListing,
+  BatchSummary,
   JobListing,
   Listing,
   LockListing,
@@ -104,6 +109,23 @@ export function storedSchedulePage(
     schedules,
     next: only === null && page.next !== null ? (schedules.at(-1)?.encodedName ?? null) : null,
   };
+}
+
+/** Returns up to `count` runs of batches that started before the run `before`, newest first. */
+export function batchPage(from: PageSource, before: number | null, count: number): Page<BatchListing> {
+  const views = queryJson<BatchView[]>(from.machine, { op: 'listbatches', before, count: count + 1 });
+  const batches = views.slice(0, count).map((view) => batchSummary(from, view));
+  return { batches, next: views.length > count ? String(batches.at(-1)?.run) : null };
+}
+
+/** Returns a page with one run of a batch, or with none if the run is unknown. */
+export function singleBatchPage(from: PageSource, batch: RunReference): Page<BatchListing> {
+  const found = queryJson<BatchPage | null>(from.machine, { op: 'getbatch', batch, after: '', count: 0 });
+  return { batches: found === null ? [] : [batchSummary(from, found.batch)], next: null };
+}
+
+function batchSummary({ leadMs }: PageSource, view: BatchView): BatchSummary {
+  return { ...view, ...named(view.name), createdAt: view.createdAt - leadMs };
 }
 
 export function lockPage({ machine, leadMs }: PageSource, after: string | null): Page<LockListing> {

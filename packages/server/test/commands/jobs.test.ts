@@ -40,27 +40,28 @@ describe('the commands on queues, schedules and locks', () => {
     ]);
   });
 
-  it.each([
-    ['queues', '--sample', '0'],
-    ['jobs', 'mails'],
-    ['schedules', '--queue', 'mails'],
-  ])('follow the pages of %s up to --limit', async (...args) => {
-    const [kind = ''] = args;
-    for (let at = 1_000; at < 1_250; at++)
-      if (kind === 'schedules') work.storeSchedules('mails', [`q${at}`]);
-      else work.put(kind === 'jobs' ? 'mails' : `q${at}`, ['x']);
-    const some = await smalti(...args, '--limit', '120');
-    expect(some.out.match(/^[q\d]\d+/gm)).toHaveLength(120);
-    expect(some.error).toBe(`There are more ${kind}: raise --limit to see them.\n`);
-    const all = JSON.parse((await smalti(...args, '--limit', '250', '--json')).out);
-    expect(all).toMatchObject({ [kind]: { length: 250 }, next: null });
-  });
+  it.each([['queues', '--sample', '0'], ['jobs', 'mails'], ['batches'], ['schedules', '--queue', 'mails']])(
+    'follow the pages of %s up to --limit',
+    async (...args) => {
+      const [kind = ''] = args;
+      for (let at = 1_000; at < 1_250; at++)
+        if (kind === 'schedules') work.storeSchedules('mails', [`q${at}`]);
+        else if (kind === 'batches') work.putLinked('mails', { batch: `q${at}` });
+        else work.put(kind === 'jobs' ? 'mails' : `q${at}`, ['x']);
+      const some = await smalti(...args, '--limit', '120');
+      expect(some.out.match(/^[q\d]\d+/gm)).toHaveLength(120);
+      expect(some.error).toBe(`There are more ${kind}: raise --limit to see them.\n`);
+      const all = JSON.parse((await smalti(...args, '--limit', '250', '--json')).out);
+      expect(all).toMatchObject({ [kind]: { length: 250 }, next: null });
+    },
+  );
 
   it("escape the control characters of users' texts, also in JSON, and keep other Unicode", async () => {
     const text = 'ü \x1b[2J\x9b\r\u202e';
     work.putDead(stored(text), stored(text), stored(text), { stack: `${text}\n    at f` });
     work.schedule(stored(text), '\x1b', 1_000);
     work.storeSchedules(stored(text), [stored(text)], stored(text));
+    work.putLinked('rows', { batch: stored(text) });
     work.lock(stored(text), 'p', stored(text));
     const [job] = JSON.parse((await smalti('jobs', text, '--state', 'dead', '--json')).out).jobs;
     expect(job).toMatchObject({ data: { text }, reason: text });
@@ -74,6 +75,8 @@ describe('the commands on queues, schedules and locks', () => {
       ['schedules', text, '--queue', text],
       ['status'],
       ['locks'],
+      ['batches', text],
+      ['jobs', 'rows'],
     ];
     for (const args of [...commands, ...commands.map((each) => [...each, '--json']), ['pause-queue', text]]) {
       const { code, out } = await smalti(...args);
@@ -81,6 +84,28 @@ describe('the commands on queues, schedules and locks', () => {
       expect(out).toContain('ü \\u001b[2J\\u009b');
     }
     expect((await smalti('jobs', text, job.id)).out).toMatch(/\n {4}at f\n$/);
+  });
+
+  it('show the progress of a batch, and what a job waits for', async () => {
+    for (let at = 0; at < 3; at++) work.putLinked('rows', { batch: 'import' });
+    work.complete('rows');
+    work.putLinked('reports', { batch: 'night', after: 'import', startWithin: 86_400_000 });
+    expect((await smalti('batches', 'import')).out).toMatch(/^BATCH.*\nimport .* open +1\/3 +2 +0 +1 .*\n$/);
+    expect(await smalti('batches', 'typo')).toMatchObject({
+      code: 1,
+      error: expect.stringContaining('batch typo not found'),
+    });
+    const delayed = ['reports', '--state', 'delayed'];
+    expect((await smalti('jobs', ...delayed)).out).toMatch(
+      /BATCH +WAITS FOR +START BY.*\n.* night +import +2027-/,
+    );
+    const [job] = JSON.parse((await smalti('jobs', ...delayed, '--json')).out).jobs;
+    expect(job).toMatchObject({ dueAt: null, endedAt: null, startBy: work.group.time + 86_400_000 });
+    expect((await smalti('jobs', 'reports', job.id)).out).toMatch(
+      /batch +night .*\nwaits for batch import \(run \d+\)\ncreated.*\nstart by +2027-/,
+    );
+    for (const selection of [delayed, ['reports', job.id]])
+      expect((await smalti('retry-jobs', ...selection)).out).toMatch(/^retried 0 jobs.* for a batch/);
   });
 
   it('change queues, jobs and schedules', async () => {
@@ -101,7 +126,7 @@ describe('the commands on queues, schedules and locks', () => {
       [
         'retry-jobs mails 1-0',
         1,
-        'retried 0 jobs of queue mails; 1 not found among the dead or delayed jobs',
+        'retried 0 jobs of queue mails; 1 not found among the dead or delayed jobs, or waiting for a batch',
       ],
       ['delete-jobs mails --state waiting', 0, 'deleted 1 job of queue mails'],
       ['delete-schedule nightly', 0, 'deleted schedule nightly'],
@@ -182,6 +207,7 @@ describe('the commands on queues, schedules and locks', () => {
     const address = `127.0.0.1:${(old.address() as AddressInfo).port}`;
     expect(await smalti('locks', '--http', address)).toMatchObject({ code: 0, out: 'there are no locks\n' });
     work.address = address;
-    expect((await smalti('locks')).error).toContain('runs a release without this command');
+    for (const name of ['locks', 'batches'])
+      expect((await smalti(name)).error).toContain('runs a release without this command');
   });
 });

@@ -2,6 +2,7 @@ import { request } from 'node:http';
 import { SmaltiError } from '@smalti/core';
 import { Access, ClusterOverview, workerCountsOf } from '@smalti/node/internal';
 import type {
+  BatchListing,
   JobListing,
   LockListing,
   QueueListing,
@@ -11,7 +12,14 @@ import type {
 import { describe, expect, it } from 'vitest';
 import { ADMIN_TOKEN, stored, WorkFixture } from '../support/work-fixture.ts';
 
-const LISTINGS = ['/queues', '/jobs?queue=mails', '/schedules', '/stored-schedules?queue=mails', '/locks'];
+const LISTINGS = [
+  '/queues',
+  '/jobs?queue=mails',
+  '/batches',
+  '/schedules',
+  '/stored-schedules?queue=mails',
+  '/locks',
+];
 const ATTENTION = '/queues/attention';
 const CHANGES_OF_VERSION_5 = [
   '/admin/queues/pause-for?queue=mails&for=1m',
@@ -466,4 +474,24 @@ it.each(['jobs', 'stored-schedules'])('/%s has a notice if its queue does not ex
   await using work = await new WorkFixture().listen();
   const { body } = await call(work, `/${route}?queue=typo`);
   expect(body.notices).toEqual(['queue typo not found: smalti queues lists the names']);
+});
+
+it('/batches lists the runs of a name, newest first, and finds each', async () => {
+  await using work = await new WorkFixture().listen();
+  const name = stored('ü/1');
+  work.putLinked('rows', { batch: name });
+  work.apply({ op: 'cancelbatch', batch: { name, run: 0 }, before: null, running: false });
+  work.putLinked('rows', { batch: name });
+  const page = (query: string) => get<BatchListing>(work, `/batches?${query}`);
+  const newer = await page('limit=1');
+  const older = await page(`limit=1&after=${newer.next}`);
+  expect(newer.batches).toMatchObject([{ name: 'ü/1', unfinished: 1, createdAt: work.group.time }]);
+  expect(older).toMatchObject({ batches: [{ failed: 1, hasEnded: true }], next: null });
+  const only = `batch=${newer.batches[0]?.encodedName}`;
+  expect((await page(only)).batches).toEqual(newer.batches);
+  expect((await page(`${only}&run=${older.batches[0]?.run}`)).batches).toEqual(older.batches);
+  for (const query of ['batch=typo', 'batch=', 'after=0', `${only}&run=${Number.MAX_SAFE_INTEGER}`])
+    expect((await page(query)).batches).toEqual([]);
+  for (const query of ['after=x', 'limit=101', `${only}&run=-1`])
+    expect((await call(work, `/batches?${query}`)).status).toBe(400);
 });

@@ -45,6 +45,32 @@ export class WorkFixture {
     this.apply({ op: 'put', name, delay, payloads });
   }
 
+  /** Adds a job that is a member of a batch, waits for one, or has a deadline. */
+  putLinked(name: string, links: { batch?: string; after?: string; startWithin?: number }): void {
+    const newestRun = (batch?: string) => (batch === undefined ? null : { name: batch, run: 0 });
+    this.apply({
+      op: 'putlinked',
+      name,
+      delay: 0,
+      terms: TERMS,
+      extras: NO_EXTRAS,
+      payloads: ['{}'],
+      keys: [],
+      dedupKeys: [],
+      dedupUntil: 'finished',
+      dedupMs: null,
+      at: null,
+      replaces: false,
+      trace: '',
+      random: '',
+      batch: newestRun(links.batch),
+      after: newestRun(links.after),
+      runsAnyway: false,
+      startWithin: links.startWithin ?? null,
+      startBy: null,
+    });
+  }
+
   /** Takes the next job, and returns its lease. */
   take(name: string, attempts = 1) {
     const result = this.apply(

@@ -221,4 +221,34 @@ describe('queues, schedules and locks in the dashboard', { ...needs('chromium'),
     await page.getByText(/^pause queue mails: requested on n1 by 127.0.0.1/).waitFor();
     expect(browser.complaints).toEqual([]);
   });
+
+  it('show the progress of a batch, and what a job waits for', async () => {
+    const [batch, rows] = [`${MARKUP} ü/..`, smalti.queue('rows')];
+    await rows.put(0, { batch });
+    await smalti.batch(batch).cancel();
+    await rows.putAll([1, 2, 3], { batch });
+    await (await rows.take())?.done();
+    await smalti.queue('summaries').put('all', { batch: 'night', after: batch, startWithinMs: 3_600_000 });
+    const page = await browser.page(address);
+    await follow(page, 'Queues');
+    await cell(page, 'summaries', 'Delayed').getByRole('link').click();
+    await page.locator('#jobs summary', { hasText: 'waits for a batch' }).click();
+    expect(await textOf(page.locator('#jobs .job'))).toMatch(/must start by .*Member of the batch night/);
+    expect(await page.locator('#jobs button').allTextContents()).toEqual(['Delete']);
+    await picture(page, 'held-job');
+    await follow(page, batch);
+    const progress = cell(page, MARKUP, 'Progress');
+    expect(await textOf(progress)).toBe('1 of 3 completedopen');
+    await follow(page, 'Batches');
+    await cell(page, 'night', 'Progress').waitFor();
+    expect(await progress.allTextContents()).toEqual(['1 of 3 completedopen', '0 of 1 completedended']);
+    expect(await barriersIn(page)).toEqual([]);
+    await picture(page, 'batches');
+    await page.setViewportSize(PHONE.viewport);
+    expect(await page.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(
+      PHONE.viewport.width,
+    );
+    await picture(page, 'phone-batches');
+    await page.close();
+  });
 });

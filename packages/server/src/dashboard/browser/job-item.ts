@@ -1,6 +1,6 @@
-import type { Excerpt, JobSummary } from '@smalti/node/view';
+import type { Excerpt, JobSummary, NamedBatch } from '@smalti/node/view';
 import type { Action } from './actions.ts';
-import { jsonOf } from './bytes.ts';
+import { jsonOf, shownName } from './bytes.ts';
 import { make, setText } from './dom.ts';
 import { bytes, counted, dateTime, relative } from './format.ts';
 import { showActions } from './node-row.ts';
@@ -36,15 +36,19 @@ export class JobItem {
     this.#gist.classList.toggle('problem', job.reason !== null);
     setText(this.#facts, factsOf(job).join(' · '));
     showActions(this.#actions, actions, `job ${job.id}`);
-    const texts = JSON.stringify([job.reason, job.stack, job.errors, job.data, job.progress, job.result]);
+    const { state, batch, after, reason, stack, errors, data, progress, result } = job;
+    const wait = after && state === 'dead' ? 'After a retry, it waits for the batch' : 'Waits for the batch';
+    const texts = JSON.stringify([wait, batch, after, reason, stack, errors, data, progress, result]);
     if (texts === this.#shownTexts) return;
     this.#shownTexts = texts;
     this.#texts.replaceChildren(
+      ...batchLine('Member of the batch', batch),
+      ...batchLine(wait, after),
       ...block('Error', errorOf(job)),
       ...block('Earlier errors', earlierErrorsOf(job)),
-      ...excerptBlock('Data', job.data, this.#link),
-      ...excerptBlock('Progress', job.progress, this.#link),
-      ...excerptBlock('Result', job.result, this.#link),
+      ...excerptBlock('Data', data, this.#link),
+      ...excerptBlock('Progress', progress, this.#link),
+      ...excerptBlock('Result', result, this.#link),
     );
   }
 }
@@ -60,6 +64,12 @@ export function excerptBlock(title: string, excerpt: Excerpt | null, link: strin
     ...block(heading, `${text}…`),
     make('p', { class: 'quiet' }, `Only the beginning is shown; the full size is ${bytes(size)}. `, more),
   ];
+}
+
+function batchLine(text: string, batch?: NamedBatch | null): Element[] {
+  if (!batch) return [];
+  const link = make('a', { href: `#batches/${batch.encodedName}/${batch.run}` }, shownName(batch));
+  return [make('p', {}, `${text} `, link)];
 }
 
 function block(title: string, text: string | null): Element[] {
@@ -82,14 +92,15 @@ function earlierErrorsOf({ errors = [] }: JobSummary): string | null {
   );
 }
 
-function timeOf({ state, createdAt, dueAt, endedAt, cancelling }: JobSummary, now: number): string {
+function timeOf({ state, createdAt, dueAt, endedAt, cancelling, after }: JobSummary, now: number): string {
   if (cancelling) return 'being cancelled';
+  if (after && state === 'delayed') return 'waits for a batch';
   if (dueAt !== null) return `due ${relative(dueAt, now)}`;
   if (endedAt !== null) return `${state === 'dead' ? 'failed' : state} ${relative(endedAt, now)}`;
   return `added ${relative(Math.min(createdAt, now), now)}`;
 }
 
-function factsOf({ state, createdAt, attempts, lostLeases, priority, key }: JobSummary): string[] {
+function factsOf({ state, createdAt, attempts, lostLeases, priority, key, startBy }: JobSummary): string[] {
   return [
     state,
     `added ${dateTime(createdAt)}`,
@@ -97,5 +108,6 @@ function factsOf({ state, createdAt, attempts, lostLeases, priority, key }: JobS
     ...(lostLeases === 0 ? [] : [counted(lostLeases, 'lost lease')]),
     ...(priority === 0 ? [] : [`priority ${priority}`]),
     ...(key === null ? [] : [`key ${key}`]),
+    ...(startBy == null ? [] : [`must start by ${dateTime(startBy)}`]),
   ];
 }

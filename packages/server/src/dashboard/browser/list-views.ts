@@ -1,5 +1,7 @@
-/** The tables of queues, schedules and locks. */
+/** The tables of queues, batches, schedules and locks. */
 import type {
+  BatchListing,
+  BatchSummary,
   LockListing,
   LockSummary,
   QueueListing,
@@ -88,6 +90,27 @@ const attention = new LiveTable<QueueSummary>(byId('attention'), [
   jobCount('Waiting', 'waiting'),
 ]);
 
+const batches = new LiveTable<BatchSummary>(byId('batches-view'), [
+  { title: 'Batch', cell: (batch) => ({ text: shownName(batch) }) },
+  { title: 'Started', cell: ({ createdAt }) => occurrence(Math.min(createdAt, now)) },
+  {
+    title: 'Progress',
+    cell: ({ completed, failed, unfinished, hasEnded }) => ({
+      text: `${count(completed)} of ${count(completed + failed + unfinished)} completed`,
+      detail: hasEnded ? 'ended' : 'open',
+    }),
+  },
+  batchCount('Unfinished', 'unfinished'),
+  batchCount('Failed', 'failed', 'bad'),
+  batchCount('Held jobs', 'held'),
+  { title: 'Memory', isNumeric: true, cell: (batch) => ({ text: bytes(batch.bytes) }) },
+]);
+
+function batchCount(title: string, of: 'unfinished' | 'failed' | 'held', tone?: 'bad'): Column<BatchSummary> {
+  const cell = (batch: BatchSummary): Cell => ({ text: count(batch[of]), tone: batch[of] ? tone : 'quiet' });
+  return { title, isNumeric: true, cell };
+}
+
 const schedules = new LiveTable<ScheduleSummary>(byId('schedules-view'), [
   {
     title: 'Schedule',
@@ -160,6 +183,17 @@ export function showAttentionFailure(error: Error): void {
   byId('attention').hidden = false;
   setText(byId('attention-state'), `The queues are unknown. ${error.message}`);
 }
+
+export const batchPager = new Pager<BatchListing>('batches-view', (page) => {
+  now = page.time;
+  batches.show(page.batches);
+  setText(
+    byId('batches-state'),
+    page.batches.length === 0
+      ? 'No batch was found. A batch appears when a program puts a job into it, and is removed about an hour after its last job.'
+      : 'Held jobs wait until the batch has no unfinished member. A failed member is dead or was cancelled.',
+  );
+});
 
 export const schedulePager = new Pager<ScheduleListing>('schedules-view', (page) => {
   now = page.time;

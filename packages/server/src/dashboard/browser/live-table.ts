@@ -17,7 +17,7 @@ export interface Column<Row> {
 }
 
 /** A table that is updated in place, so that a poll disturbs neither the focus nor a selection. On a phone, each row becomes a card. */
-export class LiveTable<Row extends { readonly encodedName: string }> {
+export class LiveTable<Row extends { readonly encodedName: string; readonly run?: number }> {
   readonly #columns: readonly Column<Row>[];
   readonly #body = make('tbody');
   readonly #table: HTMLElement;
@@ -39,10 +39,12 @@ export class LiveTable<Row extends { readonly encodedName: string }> {
   show(rows: readonly Row[]): void {
     this.#rows = new Map(
       rows.map((row) => {
-        const element = this.#rows.get(row.encodedName) ?? this.#newRow();
+        // The runs of a batch share its name.
+        const key = `${row.encodedName}/${row.run ?? ''}`;
+        const element = this.#rows.get(key) ?? this.#newRow();
         for (const [at, column] of this.#columns.entries())
           showCell(element.cells[at] as HTMLElement, column.cell(row));
-        return [row.encodedName, element];
+        return [key, element];
       }),
     );
     arrange(this.#body, [...this.#rows.values()]);

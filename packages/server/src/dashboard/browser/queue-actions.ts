@@ -53,8 +53,10 @@ export class QueueActions {
     return size === 0 ? [] : this.#ofJobs(state, counted(size, `${state} job`), `&state=${state}`, true);
   }
 
-  ofJob({ id, state, cancelling }: JobSummary): Action[] {
-    return cancelling ? [] : this.#ofJobs(state, `job ${id}`, `&id=${id}`, false);
+  ofJob({ id, state, cancelling, after }: JobSummary): Action[] {
+    // A job that waits for a batch cannot be run early, so it has the actions of a waiting job.
+    const actsAs = after && state === 'delayed' ? 'waiting' : state;
+    return cancelling ? [] : this.#ofJobs(actsAs, `job ${id}`, `&id=${id}`, false);
   }
 
   ofDeclaredSchedule(schedule: Named): Action[] {
@@ -115,8 +117,9 @@ export class QueueActions {
     if (state === 'waiting') return [remove];
     const label = state === 'dead' ? `Retry${all}` : `Run${all} now`;
     const title = state === 'dead' ? `Retry ${subject}?` : `Run ${subject} now?`;
+    const moved = 'The jobs are moved to the waiting jobs, except those that must wait for a batch.';
     const retry = isAll
-      ? this.#confirmed(label, title, `${they} moved to the waiting jobs.`, 'jobs/retry', selection)
+      ? this.#confirmed(label, title, moved, 'jobs/retry', selection)
       : { label, act: () => void this.#change('jobs/retry', selection) };
     return [retry, remove];
   }

@@ -1,6 +1,6 @@
 import { showKeys } from './data-view.ts';
 import { byId } from './dom.ts';
-import { lockPager, queuePager, schedulePager } from './list-views.ts';
+import { batchPager, lockPager, queuePager, schedulePager } from './list-views.ts';
 import { loadQueue } from './queue-view.ts';
 import { loadStoredSchedules } from './stored-schedules-view.ts';
 
@@ -24,13 +24,17 @@ export function route(hasKeyspace: boolean): Route {
   return found;
 }
 
-function routeOf(name: string, [queue, selection = '']: readonly string[]): Route {
+function routeOf(name: string, [subject, selection = '']: readonly string[]): Route {
   switch (name) {
     case 'queues':
-      if (queue === undefined) return { name, poll: () => queuePager.load('queues?') };
-      return { name: 'queue', poll: () => loadQueue(queue, selection) };
+      if (subject === undefined) return { name, poll: () => queuePager.load('queues?') };
+      return { name: 'queue', poll: () => loadQueue(subject, selection) };
+    case 'batches':
+      if (subject === undefined) return { name, poll: () => batchPager.load('batches?') };
+      return { name, poll: () => batchPager.load(`batches?batch=${subject}&run=${selection || 0}&`) };
     case 'schedules':
-      if (queue !== undefined) return { name: 'stored', poll: () => loadStoredSchedules(queue, selection) };
+      if (subject !== undefined)
+        return { name: 'stored', poll: () => loadStoredSchedules(subject, selection) };
       return { name, poll: () => schedulePager.load('schedules?') };
     case 'locks':
       return { name, poll: () => lockPager.load('locks?') };

@@ -89,7 +89,7 @@ const ROWS: readonly JobRoute[] = [
   {
     path: '/admin/jobs/retry',
     answer:
-      'Makes dead or delayed jobs of `?queue=NAME` ready: those in `&id=ID,ID`, or all in `&state=STATE`. `changed` counts them, and `done` is false if the timeout came first.',
+      'Makes dead or delayed jobs of `?queue=NAME` ready: those in `&id=ID,ID`, or all in `&state=STATE`. A job that waits for a batch is skipped. `changed` counts them, and `done` is false if the timeout came first.',
     prepare: (context, service) => changeJobs(context, service, 'retry'),
   },
   {
