@@ -1,6 +1,8 @@
 import { downgrade, type KvCommand, operations, type Touches, touchesOf } from '@smalti/keyspace';
-import { CALENDAR_KEY } from '@smalti/keyspace/wire';
+import { type BatchView, CALENDAR_KEY } from '@smalti/keyspace/wire';
+import { queryJson } from '@smalti/node/internal';
 import { describe, expect, it, vi } from 'vitest';
+import { WorkFixture } from '../support/work-fixture.ts';
 import {
   drawOperations,
   isQuery,
@@ -53,6 +55,8 @@ function recording(database: Database, uses: Use[], isSystem = false): Database 
 
 function covers(touches: Touches, [needed, key]: Use): boolean {
   if (touches === 'all' || (needed === 'system' && SHARED_SYSTEM_KEYS.includes(key))) return true;
+  // The keys of batches do not contain their names, so a separate test checks that a name reaches only its own runs.
+  if (needed === 'system' && key.startsWith('#batch')) return touches.some(([right]) => right === 'batch');
   return touches.some(([right, name]) =>
     right === 'read' || right === 'write'
       ? name === key && (needed === right || needed === 'read')
@@ -93,6 +97,21 @@ it.each(ROWS)('$op uses only the names that its row declares', (row) => {
   }
   vi.restoreAllMocks();
   expect(used > 0).toBe(drawn.length > 0);
+});
+
+it('the name of a batch does not reach a run of another batch', () => {
+  const work = new WorkFixture();
+  const { machine } = work.group;
+  for (const batch of ['mine', 'other']) work.putLinked('rows', { batch });
+  const runs = () =>
+    queryJson<[BatchView, BatchView]>(machine, { op: 'listbatches', before: null, count: 9 });
+  const [other] = runs();
+  const batch = { name: 'mine', run: other.run };
+  expect(queryJson(machine, { op: 'getbatch', batch, after: '', count: 1 })).toBeNull();
+  work.apply({ op: 'cancelbatch', batch, before: null, running: true });
+  work.putLinked('rows', { batch: 'mine', run: other.run });
+  work.putLinked('rows', { after: 'mine', run: other.run });
+  expect(runs()).toContainEqual(other);
 });
 
 it('no fallback uses a name that its operation does not', () => {

@@ -40,21 +40,26 @@ describe('the commands on queues, schedules and locks', () => {
     ]);
   });
 
-  it.each([['queues', '--sample', '0'], ['jobs', 'mails'], ['batches'], ['schedules', '--queue', 'mails']])(
-    'follow the pages of %s up to --limit',
-    async (...args) => {
-      const [kind = ''] = args;
-      for (let at = 1_000; at < 1_250; at++)
-        if (kind === 'schedules') work.storeSchedules('mails', [`q${at}`]);
-        else if (kind === 'batches') work.putLinked('mails', { batch: `q${at}` });
-        else work.put(kind === 'jobs' ? 'mails' : `q${at}`, ['x']);
-      const some = await smalti(...args, '--limit', '120');
-      expect(some.out.match(/^[q\d]\d+/gm)).toHaveLength(120);
-      expect(some.error).toBe(`There are more ${kind}: raise --limit to see them.\n`);
-      const all = JSON.parse((await smalti(...args, '--limit', '250', '--json')).out);
-      expect(all).toMatchObject({ [kind]: { length: 250 }, next: null });
-    },
-  );
+  it.each([
+    ['queues', '--sample', '0'],
+    ['jobs', 'mails'],
+    ['jobs', 'held', '--state', 'delayed'],
+    ['batches'],
+    ['schedules', '--queue', 'mails'],
+  ])('follow the pages of %s up to --limit', async (...args) => {
+    const [kind = ''] = args;
+    if (args[1] === 'held') work.putLinked('rows', { batch: 'import' });
+    for (let at = 1_000; at < 1_250; at++)
+      if (kind === 'schedules') work.storeSchedules('mails', [`q${at}`]);
+      else if (kind === 'batches') work.putLinked('mails', { batch: `q${at}` });
+      else if (args[1] === 'held') work.putLinked('held', { after: 'import' });
+      else work.put(kind === 'jobs' ? 'mails' : `q${at}`, ['x']);
+    const some = await smalti(...args, '--limit', '120');
+    expect(some.out.match(/^[q\d]\d+/gm)).toHaveLength(120);
+    expect(some.error).toBe(`There are more ${kind}: raise --limit to see them.\n`);
+    const all = JSON.parse((await smalti(...args, '--limit', '250', '--json')).out);
+    expect(all).toMatchObject({ [kind]: { length: 250 }, next: null });
+  });
 
   it("escape the control characters of users' texts, also in JSON, and keep other Unicode", async () => {
     const text = 'ü \x1b[2J\x9b\r\u202e';

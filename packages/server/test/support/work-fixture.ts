@@ -46,8 +46,11 @@ export class WorkFixture {
   }
 
   /** Adds a job that is a member of a batch, waits for one, or has a deadline. */
-  putLinked(name: string, links: { batch?: string; after?: string; startWithin?: number }): void {
-    const newestRun = (batch?: string) => (batch === undefined ? null : { name: batch, run: 0 });
+  putLinked(
+    name: string,
+    links: { batch?: string; after?: string; run?: number; startWithin?: number },
+  ): void {
+    const runOf = (batch?: string) => (batch === undefined ? null : { name: batch, run: links.run ?? 0 });
     this.apply({
       op: 'putlinked',
       name,
@@ -63,8 +66,8 @@ export class WorkFixture {
       replaces: false,
       trace: '',
       random: '',
-      batch: newestRun(links.batch),
-      after: newestRun(links.after),
+      batch: runOf(links.batch),
+      after: runOf(links.after),
       runsAnyway: false,
       startWithin: links.startWithin ?? null,
       startBy: null,
