@@ -27,7 +27,14 @@ import { type SimRandom, Simulation } from '@smalti/simulator';
 
 const STEPS = 500;
 const [MINUTE_MS, HOUR_MS] = [60_000, 3_600_000];
-const EXPRESSIONS = { '*/20 * * * * *': 20_000, '0 * * * * *': MINUTE_MS, '0 */3 * * * *': 3 * MINUTE_MS };
+/** The period of each expression, and a time from which it counts. That is null if the group chooses it. */
+const EXPRESSIONS = {
+  '*/20 * * * * *': [20_000, 0],
+  '0 * * * * *': [MINUTE_MS, 0],
+  '0 */3 * * * *': [3 * MINUTE_MS, 0],
+  '@every 47s from 2020-01-01T00:00:00.123Z': [47_000, Date.UTC(2020, 0, 1) + 123],
+  '@every 23s': [23_000, null],
+} as const;
 const GRACE_MS = 30_000;
 /** The schedules by id, with their queues. The one with the empty id is declared. */
 const QUEUES: Readonly<Record<string, string>> = { '': 'schedule:d', a: 'q', b: 'q' };
@@ -54,8 +61,8 @@ interface Accepted {
 }
 
 /**
- * Runs declared and stored schedules on machine version 5, with the product's own planning. The commands of processes and leaders arrive late,
- * twice and out of order, as after failovers. Meanwhile schedules change, clocks go wrong, and a worker takes its time.
+ * Runs declared and stored schedules with the product's own planning. The commands of processes and leaders arrive late,
+ * twice and out of order, as after failovers. Meanwhile schedules change and pause, clocks go wrong, and a worker takes its time.
  */
 export class CronRun {
   readonly #random: SimRandom;
@@ -66,6 +73,11 @@ export class CronRun {
   /** For each schedule, the last occurrence that got a job. It is forgotten after a large correction. */
   readonly #lastRuns = new Map<string, number>();
   readonly #mayRepeat = new Set<string>();
+  /** An occurrence of each interval that names no start. */
+  readonly #starts = new Map<string, number>();
+  readonly #paused = new Set<string>();
+  /** The group time at which each schedule's last pause ended. */
+  readonly #resumedAt = new Map<string, number>();
   readonly #reached = new Set<string>();
 
   constructor(seed: number) {
@@ -117,8 +129,15 @@ export class CronRun {
     } else if (random.chance(0.1)) {
       this.#execute(id === '' ? { op: 'unschedule', name } : { op: 'deleteschedules', name, ids: [id] });
       this.#mayRepeat.add(id);
+      this.#paused.delete(id);
+      this.#resumedAt.delete(id);
     } else if (id === '') {
       this.#sent.push(this.#declaration(this.#drawSpec()));
+    } else if (before !== null && random.chance(this.#paused.has(id) ? 0.7 : 0.25)) {
+      const paused = !this.#paused.delete(id);
+      this.#execute({ op: 'pauseschedule', name, id, paused });
+      if (paused) this.#paused.add(id);
+      else this.#resumedAt.set(id, this.#time);
     } else {
       const isSame = before !== null && random.chance(0.6);
       const timing = isSame ? { spec: before.spec, skipAfterMs: before.skipAfterMs } : this.#drawSpec();
@@ -177,7 +196,7 @@ export class CronRun {
 
   #declaration(timing: { spec: string; skipAfterMs: number | null }): KvCommand {
     const [record, { leadMs }, now] = [this.#recordOf(''), this.#machine, this.#now];
-    const { calendar } = parseTiming('', timing.spec);
+    const calendar = parseTiming('', timing.spec).calendar.continuing(record?.next, now);
     const correction = correctionOf(record, leadMs, this.#time);
     const first = {
       op: 'calendardeclare',
@@ -257,20 +276,23 @@ export class CronRun {
       const firing = accepted.find((each) => each.id === id);
       const expected = firing === undefined ? null : this.#expectFiring(firing, before.get(id) as AnyRecord);
       this.#checkJobs(id, expected);
-      if (firing === undefined) this.#checkMove(before.get(id) ?? null, this.#recordOf(id));
+      if (firing === undefined) this.#checkMove(id, before.get(id) ?? null, this.#recordOf(id));
     }
   }
 
   /** Applies the rules of the manual to the model. Returns the occurrence if it must have got a job. */
   #expectFiring({ id, at, overlap }: Accepted, record: AnyRecord): number | null {
     const now = this.#now;
+    ok(!this.#paused.has(id), 'a paused schedule has fired');
     ok(at <= now && at === record.next?.[0], 'an occurrence has fired early, or twice');
     const { expression, overlap: declared } = JSON.parse(record.spec);
-    const period = EXPRESSIONS[expression as keyof typeof EXPRESSIONS];
-    ok(
-      overlap === declared && (this.#recordOf(id)?.next?.[0] ?? 1) % period === 0,
-      'another declaration has fired',
-    );
+    const [period, givenStart] = EXPRESSIONS[expression as keyof typeof EXPRESSIONS];
+    const nextAt = this.#recordOf(id)?.next?.[0] ?? Number.NaN;
+    if (givenStart === null && !this.#starts.has(id)) this.#starts.set(id, nextAt);
+    equal(overlap, declared, 'another declaration has fired');
+    ok((nextAt - Number(givenStart ?? this.#starts.get(id))) % period === 0, 'an occurrence has drifted');
+    ok(at > (this.#resumedAt.get(id) ?? 0) - this.#machine.leadMs, 'a schedule has caught up after a pause');
+    if (this.#resumedAt.has(id)) this.#reached.add('resumed');
     const own = [...this.#runs].filter(([, run]) => run.schedule === id);
     const { ranUntil = 0 } = record;
     if (at <= ranUntil && ranUntil <= now && now - at > 10_000) return null;
@@ -316,7 +338,7 @@ export class CronRun {
   }
 
   /** Checks a command that has fired nothing. */
-  #checkMove(before: AnyRecord | null, after: AnyRecord | null): void {
+  #checkMove(id: string, before: AnyRecord | null, after: AnyRecord | null): void {
     if (before?.next == null || after?.next == null || before.next[0] === after.next[0]) return;
     const isChange = before.changedAt !== undefined || before.spec !== after.spec;
     const isCorrection = (before.leadMs ?? 0) < this.#machine.leadMs;
@@ -324,7 +346,8 @@ export class CronRun {
     ok(isChange || (isCorrection && after.next[0] < before.next[0]), 'an occurrence was lost');
     // A change applies from the moment at which it was made, which may lie before its command arrives.
     const changedAt = before.changedAt === undefined ? 0 : before.changedAt - this.#machine.leadMs;
-    ok(isCorrection || before.next[0] > changedAt, 'a change has lost an overdue occurrence');
+    const wasPaused = before.next[0] <= (this.#resumedAt.get(id) ?? 0) - this.#machine.leadMs;
+    ok(isCorrection || wasPaused || before.next[0] > changedAt, 'a change has lost an overdue occurrence');
   }
 
   /** With a leader whose commands arrive at once, no stored schedule may stay overdue, or wait for longer than its period. */
@@ -335,7 +358,7 @@ export class CronRun {
     }
     for (const id of IDS.filter((each) => each !== '')) {
       const record = this.#recordOf(id);
-      if (record === null) continue;
+      if (record === null || this.#paused.has(id)) continue;
       const nextAt = record.next?.[0] ?? 0;
       ok(nextAt > this.#now - 2 * GRACE_MS, 'a schedule stays overdue');
       // Small corrections can add up, and a schedule pauses until the clocks have passed its last run.
@@ -345,7 +368,10 @@ export class CronRun {
 
   #execute(command: KvCommand): KvResult {
     const { commands } = this.#machine;
-    return this.#machine.apply(commands.decode(commands.encode(command)), { time: this.#time });
+    const result = this.#machine.apply(commands.decode(commands.encode(command)), { time: this.#time });
+    for (const id of this.#starts.keys())
+      if (!this.#recordOf(id)?.spec.includes('@every 23s')) this.#starts.delete(id);
+    return result;
   }
 
   #recordOf(id: string): AnyRecord | null {

@@ -34,6 +34,7 @@ export const BUGS: readonly Bug[] = [
   ...foundBy(cron, ASSERTION, {
     'change-drops-overdue': {
       what: 'A change forgets an overdue occurrence',
+      seed: 4,
       marks: { 'pending-is-owed': 'null' },
     },
     'change-of-other-record': {
@@ -63,7 +64,7 @@ export const BUGS: readonly Bug[] = [
     },
     'stored-fires-old-spec': {
       what: 'A late batch fires a schedule that has changed',
-      seed: 7,
+      seed: 10,
       marks: { 'stored-is-changed': 'revision' },
     },
     'stored-set-restarts': {
@@ -72,8 +73,23 @@ export const BUGS: readonly Bug[] = [
     },
     'batch-exceeds-reserve': {
       what: 'A batch copies more than it has reserved',
-      seed: 16,
+      seed: 12,
       marks: { 'copies-too-much': '0' },
+    },
+    'interval-forgets-start': {
+      what: 'A change moves the start of an interval',
+      marks: { 'interval-keeps-start': 'false' },
+      symptom: /has drifted/,
+    },
+    'pause-is-ignored': {
+      what: 'A paused schedule fires',
+      marks: { 'schedule-is-paused': 'false' },
+      symptom: /paused schedule has fired/,
+    },
+    'resume-catches-up': {
+      what: 'A resumed schedule makes up for its pause',
+      marks: { 'resumed-at': '0' },
+      symptom: /has caught up/,
     },
     'stored-stay-ahead': {
       what: 'Stored schedules stall after a correction',

@@ -26,6 +26,8 @@ describe('the state machine', () => {
     timeout: 300_000,
   }, () => {
     const reached = new Set(seeds([1, 2], 300).flatMap((seed) => [...new CronRun(seed).run()]));
-    expect([...reached].sort().join()).toBe('blocked,changed,corrected,declared,missed,replaced,stored');
+    expect([...reached].sort().join()).toBe(
+      'blocked,changed,corrected,declared,missed,replaced,resumed,stored',
+    );
   });
 });

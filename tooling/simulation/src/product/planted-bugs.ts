@@ -634,6 +634,26 @@ export const BUGS: readonly Bug[] = [
       marks: { 'run-is-occurrence': 'OCCURRENCE' },
     },
   }),
+  ...foundBy(forced(['schedules'], ['crash']), /^intervals-do-not-drift:/, {
+    'interval-drifts': {
+      what: 'An interval counts from a late firing or a change',
+      marks: { 'interval-rounds-down': 'after' },
+    },
+  }),
+  ...foundBy(forced(['schedules'], []), /^paused-schedules-put-no-jobs:/, {
+    'fires-while-paused': {
+      what: 'A paused schedule puts jobs',
+      seed: 2,
+      marks: { 'schedule-is-paused': 'false' },
+      symptom: /while it was paused/,
+    },
+    'fires-after-pause': {
+      what: 'Resuming puts the jobs of the pause',
+      seed: 2,
+      marks: { 'resumed-at': '0' },
+      symptom: /has made up for/,
+    },
+  }),
   ...foundBy(forced(['schedules'], ['wrong-clock'], { durable: 1 }), /^schedules-follow-clocks:/, {
     'calendar-stays-ahead': {
       what: 'Schedules stay ahead after wrong clocks were corrected',

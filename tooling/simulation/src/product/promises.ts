@@ -42,6 +42,8 @@ export const PROMISES = {
   'full-memory-drains': 'While memory is full, jobs whose transactions free memory still complete.',
   'reserve-is-bounded': 'While memory is full, the state grows by no more than the reserve.',
   'one-job-per-occurrence': 'Each occurrence of a schedule within its `graceMs` becomes exactly one job.',
+  'intervals-do-not-drift': 'The occurrences of an interval are whole intervals apart.',
+  'paused-schedules-put-no-jobs': 'An occurrence during the pause of a schedule never gets a job.',
   'schedules-follow-clocks': 'A schedule runs on time once the clocks of the voters are right.',
   'watches-miss-nothing':
     'A watch yields every change in order, or `lagged` with the whole content, also when it is resumed.',

@@ -7,6 +7,9 @@ const PERIOD_MS = 5_000;
 const EXPRESSION = '*/5 * * * * *';
 /** The expressions between which a schedule changes. They share some occurrences. */
 const CHANGING = ['*/4 * * * * *', '*/6 * * * * *', '10 * * * * *'];
+const INTERVAL = { everyMs: 7_001 };
+/** Calendar time may differ from the true time by this much while all clocks are right. */
+const MAX_CALENDAR_ERROR_MS = 2_000;
 const OVERLAPS = ['queue', 'skip', 'latest'] as const;
 const GRACE_MS = 600_000;
 const PATIENT = { leaseMs: 5_000, attempts: 1_000, maxLostLeases: 1_000 };
@@ -15,11 +18,12 @@ const MAX_CORRECTION_MS = 3 * 3_600_000;
 
 /**
  * Runs a declared and a stored schedule that never change, and two more that do: each process declares its own version of one, so that every
- * restart is a deploy or a rollback, and sets the other again and again. A fifth schedule is also run by hand.
+ * restart is a deploy or a rollback, and sets the other again and again. A fifth schedule is also run by hand. Two intervals
+ * without a start keep changing their options, and short-lived schedules are paused and resumed.
  */
 export const workload: Workload = {
   uses: 5,
-  situations: ['call occurrence'],
+  situations: ['call occurrence', 'call resume schedule'],
   // An hour of occurrences would only lengthen the run.
   excludes: ['session-expiry'],
   create(cluster) {
@@ -27,9 +31,27 @@ export const workload: Workload = {
     /** The job of each occurrence, by schedule. */
     const jobs = new Map<string, Map<number, string>>();
     const [requested, ran] = [new Set<string>(), new Set<string>()];
+    /** The true times between which a schedule was certainly paused. */
+    const pauses = new Map<string, readonly [from: number, until: number]>();
+    let pausedCount = 0;
     let isStored = false;
     const digestsOf = ({ smalti }: App) => smalti.queue<string>(`${prefix}digests`, PATIENT);
 
+    const checkTime = (schedule: string, at: number): void => {
+      const [first = at] = jobs.get(schedule)?.keys() ?? [];
+      if (schedule.includes('interval') && (at - first) % INTERVAL.everyMs !== 0)
+        world.fail('intervals-do-not-drift', `two occurrences of ${schedule} are ${at - first} ms apart`);
+      const [from = 0, until = 0] = pauses.get(schedule) ?? [];
+      if (
+        cluster.maxClockErrorMs === 0 &&
+        at > from + MAX_CALENDAR_ERROR_MS &&
+        at < until - MAX_CALENDAR_ERROR_MS
+      )
+        world.fail(
+          'paused-schedules-put-no-jobs',
+          `${schedule} has made up for ${new Date(at).toISOString()}`,
+        );
+    };
     const run = async (app: App, schedule: string, id: string, scheduledAt: Date): Promise<void> => {
       const known = jobs.get(schedule) ?? new Map<number, string>();
       const earlier = known.get(scheduledAt.getTime()) ?? id;
@@ -44,11 +66,12 @@ export const workload: Workload = {
           'one-job-per-occurrence',
           `${scheduledAt.toISOString()} of ${schedule} has run out of order`,
         );
+      checkTime(schedule, scheduledAt.getTime());
       jobs.set(schedule, known.set(scheduledAt.getTime(), id));
       world.count('call occurrence');
       await app.sleep(app.random.between(0, 300));
     };
-    const declare = (app: App, name: string, expression: string, options: object) =>
+    const declare = (app: App, name: string, expression: string | typeof INTERVAL, options: object) =>
       app.smalti.schedule(prefix + name, expression, { ...PATIENT, ...options }, ({ id, value }) =>
         run(app, name, id, value.scheduledAt),
       );
@@ -83,6 +106,31 @@ export const workload: Workload = {
         if (!(error instanceof SmaltiError && error.message.includes('needs version 5'))) throw error;
       }
     };
+    /** Each pause has a schedule of its own, so that no late call of an earlier round can end it. */
+    const storeAndPause = async (app: App): Promise<void> => {
+      const { schedules } = digestsOf(app);
+      const id = `paused interval ${pausedCount++}`;
+      try {
+        await schedules.set('stored interval', INTERVAL, 'stored interval', {
+          overlap: app.random.pick(OVERLAPS),
+        });
+      } catch (error) {
+        if (error instanceof SmaltiError && error.message.includes('needs version 6')) return;
+        throw error;
+      }
+      await schedules.set(id, INTERVAL, id);
+      await app.sleep(app.random.between(0, 1.5 * INTERVAL.everyMs));
+      await schedules.pause(id);
+      const [from, before] = [world.wallNow, await schedules.get(id)];
+      await app.sleep(1.5 * INTERVAL.everyMs);
+      if (Number((await schedules.get(id))?.lastAt) > Number(before?.lastAt))
+        world.fail('paused-schedules-put-no-jobs', `${id} has fired while it was paused`);
+      pauses.set(id, [from, world.wallNow]);
+      await schedules.resume(id);
+      world.count('call resume schedule');
+      await app.sleep(INTERVAL.everyMs);
+      await schedules.delete(id);
+    };
     const missingIn = (schedule: string, end: number): string | null => {
       const known = jobs.get(schedule);
       if (known === undefined) return `no occurrence of ${schedule} has run`;
@@ -98,6 +146,8 @@ export const workload: Workload = {
       await cleanups.schedules.set('stored', EXPRESSION, 0);
       const free = cluster.fillMemory([world.random.pick(cluster.durable)]);
       await world.sleep(2_000);
+      await cleanups.schedules.pause('stored');
+      await cleanups.schedules.resume('stored');
       const since = world.wallNow;
       void app.attempt(
         app.smalti.schedule(`${prefix}cleanup`, EXPRESSION, () => void waiting.delete('declared')),
@@ -117,7 +167,9 @@ export const workload: Workload = {
         Promise.all([
           declare(app, 'tick', EXPRESSION, { graceMs: GRACE_MS }),
           declare(app, 'changing', app.random.pick(CHANGING), { overlap: app.random.pick(OVERLAPS) }),
+          declare(app, 'interval', INTERVAL, { overlap: app.random.pick(OVERLAPS) }),
           work(app),
+          app.loop(30_000, () => storeAndPause(app)),
           app.loop(30_000, () => store(app)),
         ]),
       async check(app) {
@@ -140,9 +192,11 @@ export const workload: Workload = {
           }),
         );
         await world.demand('schedules-follow-clocks', 60_000, () =>
-          errorMs !== null && Math.abs(errorMs) < 2_000 ? null : `a new schedule runs ${errorMs} ms early`,
+          errorMs !== null && Math.abs(errorMs) < MAX_CALENDAR_ERROR_MS
+            ? null
+            : `a new schedule runs ${errorMs} ms early`,
         );
-        if (version >= 5 && cluster.shape.hasMemoryLimit) await runWhileFull(app);
+        if (version >= 6 && cluster.shape.hasMemoryLimit) await runWhileFull(app);
         if (!isStored) return;
         await world.demand('schedules-follow-clocks', 60_000, async () => {
           const nextAt = (await app.attempt(digestsOf(app).schedules.get('stored')))?.nextAt;
