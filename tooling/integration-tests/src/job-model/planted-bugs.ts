@@ -11,6 +11,8 @@ const errorOf = (test: Promise<unknown>) =>
   );
 const queue = (seed: number) =>
   errorOf(import('./queue-run.ts').then(({ QueueRun }) => new QueueRun(seed).run()));
+const batches = (seed: number) =>
+  errorOf(import('./batch-run.ts').then(({ BatchRun }) => new BatchRun(seed).run()));
 
 /** Bugs in the state machine of queues, which the model tests must find. */
 export const BUGS: readonly Bug[] = [
@@ -136,6 +138,105 @@ export const BUGS: readonly Bug[] = [
       file: 'packages/keyspace/src/types/jobs/rate-log.ts',
       find: 'this.#time - this.#windowMs + 1',
       replace: 'this.#time - (this.#time % this.#windowMs)',
+    },
+  }),
+  ...foundBy(batches, /held-jobs-wait:/, {
+    'release-before-last-member': {
+      what: 'A job is released while one member is unfinished',
+      seed: 2,
+      marks: { 'awaited-members': 'Math.max(0, unfinished - 1)' },
+    },
+    'release-ignores-failures': {
+      what: 'A job is released although a member has failed',
+      marks: { 'failed-members': '0' },
+    },
+    'retry-releases': { what: 'Retrying a held job releases it', marks: { 'retry-keeps-hold': 'true' } },
+    'requeue-skips-hold': { what: 'A requeued job is not held again', marks: { 'requeue-holds': 'false' } },
+    'hour-ends-hold': {
+      what: 'A run in use gets the alarm for its expiry',
+      seed: 25,
+      marks: { 'run-references': '0' },
+    },
+  }),
+  ...foundBy(batches, /jobs-are-released-once:/, {
+    'release-for-each-attempt': {
+      what: 'A failed attempt makes a released job wait again',
+      seed: 3,
+      marks: {
+        'retried-job':
+          'job.header.hasAfter ? this.hold(this.#releaseSlot(waiting), 0, 0) : this.enqueue(waiting, this.time + delayMs)',
+      },
+    },
+    'debounce-holds-again': {
+      what: 'A debounced put holds a released job again',
+      marks: { 'debounce-keeps-hold': 'true' },
+    },
+  }),
+  ...foundBy(batches, /held-jobs-move-on:/, {
+    'cancel-strands': {
+      what: 'A cancelled member stays unfinished',
+      marks: { 'removed-job-links': 'job.header.hasAfter && this.links.removed(job.id)' },
+    },
+    'drain-strands': {
+      what: 'A drained member stays unfinished',
+      marks: {
+        'drained-job': 'queue.cancel({ ...found.job, header: { ...found.job.header, isMember: false } })',
+      },
+    },
+    'destroy-strands': {
+      what: 'A destroyed member stays unfinished',
+      marks: { 'destroyed-links': 'undefined' },
+    },
+    'death-strands': {
+      what: 'A dead member stays unfinished',
+      marks: { 'dead-job-links': 'job.header.hasAfter && this.links.died(job.id)' },
+    },
+    'deadline-strands': {
+      what: 'A member that passes its deadline stays unfinished',
+      marks: { 'late-job': '{ ...job, header: { ...job.header, isMember: false } }' },
+    },
+    'keep-dead-strands': {
+      what: 'A dead member that is deleted becomes unfinished',
+      marks: { 'deleted-job-links': 'this.#queue.links.requeued(id)' },
+    },
+    'requeue-strands': {
+      what: 'No tick decides on a job that is held again',
+      marks: { 'hold-sets-alarm': 'undefined' },
+    },
+  }),
+  ...foundBy(batches, /nothing-is-left:/, {
+    'deleted-job-keeps-run': {
+      what: 'A dead job that is deleted keeps its run',
+      marks: { 'deleted-job-links': 'undefined' },
+    },
+    'run-leaves-members': {
+      what: 'An expired run leaves its members behind',
+      marks: { 'removes-members': 'undefined' },
+    },
+  }),
+  ...foundBy(batches, /batches-are-counted:/, {
+    'run-expires-early': {
+      what: 'A run is kept for a second instead of an hour',
+      marks: { 'run-retention': '1_000' },
+    },
+  }),
+  ...foundBy(batches, /deadlines-hold:/, {
+    'late-job-starts': {
+      what: 'A take ignores the deadline',
+      seed: 2,
+      marks: { 'take-checks-deadline': 'false' },
+    },
+    'late-job-stays': { what: 'A deadline gets no tick', marks: { 'deadline-alarm': 'undefined' } },
+  }),
+  ...foundBy(batches, /steps-are-kept:/, {
+    'requeue-drops-steps': {
+      what: 'A requeued job loses its steps',
+      seed: 2,
+      marks: { 'requeued-notes': "{ ...notes, errors: [], steps: '' }" },
+    },
+    'step-without-lease': {
+      what: 'A worker that has lost its lease records a step',
+      marks: { 'step-lease': 'queue.find(id)' },
     },
   }),
 ];

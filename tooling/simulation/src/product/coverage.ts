@@ -35,6 +35,7 @@ const SHAPE_VALUES: { readonly [Key in keyof Shape]-?: readonly Shape[Key][] } =
   hasMemoryLimit: [true],
   hasQueueControls: [true],
   hasDatedJobs: [true],
+  hasBatches: [true],
   // See `THOROUGH_ONLY`.
   hasSlowCommands: [],
   // Other features demand ephemeral members and clients, in any number.
@@ -71,7 +72,7 @@ const FEATURES: readonly Feature[] = [
       ],
     ),
   ),
-  ...['job-features', 'topics'].map(
+  ...['batches', 'job-features', 'topics'].map(
     (name): Feature => [
       `${name} on clients`,
       ({ workloads, shape }) => workloads.includes(name) && shape.clients > 0,
@@ -89,6 +90,8 @@ const FEATURES: readonly Feature[] = [
       faults.includes('deploy') &&
       !faults.some((name) => ['scale', 'rollout', 'lost-replicas'].includes(name)),
   ],
+  ['batches on members', ({ shape }) => shape.hasBatches === true && shape.isEmbedded],
+  ['batches with full memory', ({ shape }) => shape.hasBatches === true && shape.hasMemoryLimit],
   ['a burst on a member', ({ shape, faults }) => shape.clients === 0 && faults.includes('burst')],
   // The workload waits for machine version 5.
   [

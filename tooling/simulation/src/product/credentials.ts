@@ -8,7 +8,7 @@ export const ticketValidator: TicketValidator = {
   descriptor: { name: 'simulated', version: '0', contract: 'ticket-validator', contractVersion: 1 },
   async validate(ticket) {
     const [[subject = '', expiry], all] = [ticket.split('@'), ['*']];
-    const grants = { write: all, lock: all, put: all, work: all, limit: all };
+    const grants = { write: all, lock: all, put: all, work: all, limit: all, batch: all };
     return { subject, expiresAt: Number(expiry), grants };
   },
 };

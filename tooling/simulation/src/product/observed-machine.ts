@@ -4,6 +4,8 @@ import type { Snapshot } from '@smalti/core';
 /** A command of a committed log entry. A tick has no command. */
 export interface Entry {
   readonly index: number;
+  /** The state machine that has just applied the command. */
+  readonly machine: KvMachine;
   /** Group time. */
   readonly time: number;
   /** How far group time is ahead of calendar time. */
@@ -81,6 +83,6 @@ export class ObservedMachine extends KvMachine {
   #applied({ at, time, version = 1 }: KvContext, rest: Pick<Entry, 'command' | 'result' | 'jumpMs'>): void {
     const index = at?.index ?? 0;
     this.keptFrom = Math.min(this.keptFrom, index);
-    this.#observe({ index, time, leadMs: this.calendarLead(version) ?? 0, ...rest });
+    this.#observe({ index, machine: this, time, leadMs: this.calendarLead(version) ?? 0, ...rest });
   }
 }

@@ -32,6 +32,8 @@ export interface Shape {
   readonly hasDatedJobs?: boolean;
   /** True if the applications also send slow scripts and large transactions. A log entry then holds only a few kilobytes. */
   readonly hasSlowCommands?: boolean;
+  /** True if the applications also use batches, steps and deadlines. */
+  readonly hasBatches?: boolean;
   /** Set if a workload's calls wait for this state machine version. Until it is active, each holds up the later calls of its process for 10 s. */
   readonly stallsBelowVersion?: number;
 }
@@ -217,6 +219,8 @@ function drawExtras(random: SimRandom, shape: Shape, workloads: readonly string[
     hasDatedJobs: random.chance(0.25) && machineVersion === null && durable > 0 && credential !== 'ticket',
     // Small buffers spread the entries of a split command over many messages.
     hasSlowCommands: random.chance(0.6) && machineVersion === null && tuning === 'small' && !hasLargeValues,
+    // Few shapes can have full memory, under which batches must go on.
+    hasBatches: random.chance(hasMemoryLimit ? 0.6 : 0.3) && machineVersion === null,
   };
 }
 

@@ -54,6 +54,8 @@ function forced(workloads: string[], faults: string[], shape: Partial<Shape> = {
   };
 }
 
+const batches = forced(['batches'], ['crash'], { clients: 2 });
+
 /** Bugs that the whole-product simulation must find. */
 export const BUGS: readonly Bug[] = [
   ...foundBy(
@@ -880,6 +882,70 @@ export const BUGS: readonly Bug[] = [
       find: '    this.#views.close();\n',
       replace: '',
       symptom: /^nothing-is-left:.* a subscription to "items"/,
+    },
+  }),
+  ...foundBy(batches, /^held-jobs-wait:/, {
+    'release-before-last-member': {
+      what: 'A job is released while one member is unfinished',
+      seed: 3,
+      marks: { 'awaited-members': 'Math.max(0, unfinished - 1)' },
+    },
+    'release-ignores-failures': {
+      what: 'A job is released although a member has failed',
+      marks: { 'failed-members': '0' },
+    },
+    'requeue-skips-hold': { what: 'A requeued job is not held again', marks: { 'requeue-holds': 'false' } },
+  }),
+  ...foundBy(batches, /^jobs-are-released-once:/, {
+    'release-for-each-attempt': {
+      what: 'A failed attempt makes a released job wait again',
+      marks: {
+        'retried-job':
+          'job.header.hasAfter ? this.hold(this.#releaseSlot(waiting), 0, 0) : this.enqueue(waiting, this.time + delayMs)',
+      },
+    },
+  }),
+  ...foundBy(batches, /^held-jobs-move-on:/, {
+    'cancel-strands': {
+      what: 'A cancelled member stays unfinished',
+      marks: { 'removed-job-links': 'job.header.hasAfter && this.links.removed(job.id)' },
+    },
+    'drain-strands': {
+      what: 'A drained member stays unfinished',
+      marks: {
+        'drained-job': 'queue.cancel({ ...found.job, header: { ...found.job.header, isMember: false } })',
+      },
+    },
+    'destroy-strands': {
+      what: 'A destroyed member stays unfinished',
+      marks: { 'destroyed-links': 'undefined' },
+    },
+    'deadline-strands': {
+      what: 'A member that passes its deadline stays unfinished',
+      marks: { 'late-job': '{ ...job, header: { ...job.header, isMember: false } }' },
+    },
+    'keep-dead-strands': {
+      what: 'A dead member that is deleted becomes unfinished',
+      marks: { 'deleted-job-links': 'this.#queue.links.requeued(id)' },
+    },
+  }),
+  ...foundBy(batches, /^batches-are-counted:/, {
+    'run-expires-early': {
+      what: 'A run is kept for a second instead of an hour',
+      marks: { 'run-retention': '1_000' },
+    },
+  }),
+  ...foundBy(batches, /^deadlines-hold:/, {
+    'late-job-starts': { what: 'A take ignores the deadline', marks: { 'take-checks-deadline': 'false' } },
+  }),
+  ...foundBy(batches, /^steps-are-kept:/, {
+    'requeue-drops-steps': {
+      what: 'A requeued job loses its steps',
+      marks: { 'requeued-notes': "{ ...notes, errors: [], steps: '' }" },
+    },
+    'step-runs-again': {
+      what: 'A worker ignores the recorded steps',
+      marks: { 'recorded-step': 'undefined' },
     },
   }),
 ];

@@ -53,7 +53,7 @@ export class Steps {
       );
     if (this.#used.has(step))
       throw badOption(where, 'the name of a step', name, 'used once in an attempt; in a loop, add the index');
-    const earlier = this.#earlier.get(step);
+    const earlier = /* mark: recorded-step */ this.#earlier.get(step);
     if (earlier === undefined) this.#checkRecordable(where);
     this.#used.add(step);
     return storedJson(earlier ?? (await this.#runAndRecord(step, effect)));

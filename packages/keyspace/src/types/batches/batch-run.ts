@@ -183,7 +183,7 @@ export class BatchRun {
 
   hold({ id, queue, due, date }: Hold): void {
     this.#held.set(id, packedText(queue, due, date));
-    if (this.#held.size === 1) this.renewAlarm();
+    if (this.#held.size === 1) /* mark: hold-sets-alarm */ this.renewAlarm();
   }
 
   /** Does nothing if the job is not held. @param decides is true if the job is released or has died. */
@@ -207,7 +207,7 @@ export class BatchRun {
   remove(): void {
     const [names, { name }] = [namesOf(this.#system), this.record];
     if (names.text(name) === String(this.id)) names.delete(name);
-    this.members.clear();
+    /* mark: removes-members */ this.members.clear();
     this.#runs.delete(this.#field);
     setAlarm(this.#system, this.#field, Number.POSITIVE_INFINITY, 'batch');
   }
@@ -215,8 +215,12 @@ export class BatchRun {
   /** The alarm is due at once if held jobs can be decided. A run without references has an alarm for its removal. Other runs have none. */
   renewAlarm({ unfinished, isCancelling, references } = this.record): void {
     const { time } = this.#system;
-    const canDecide = (unfinished === 0 || isCancelling === 1) && this.#held.size > 0;
-    const removal = references === 0 ? coarseExpiry(time + KEEP_RUN_MS) : Number.POSITIVE_INFINITY;
+    const canDecide =
+      /* mark: awaited-members */ (unfinished === 0 || isCancelling === 1) && this.#held.size > 0;
+    const removal =
+      /* mark: run-references */ references === 0
+        ? coarseExpiry(time + /* mark: run-retention */ KEEP_RUN_MS)
+        : Number.POSITIVE_INFINITY;
     setAlarm(this.#system, this.#field, canDecide ? time : removal, 'batch');
   }
 

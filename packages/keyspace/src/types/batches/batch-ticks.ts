@@ -59,7 +59,8 @@ function decide(queue: StoredQueue, run: BatchRun, hold: Hold, budget: MoveBudge
   run.endHold(hold.id, job !== null);
   if (job === null) return false;
   if (isCancelling === 1) queue.cancel(job);
-  else if (failed === 0 || queue.links.of(job.id).runsAnyway) queue.release(job, hold);
+  else if (/* mark: failed-members */ failed === 0 || queue.links.of(job.id).runsAnyway)
+    queue.release(job, hold);
   else queue.buryUnstarted(job, failureReason(name, failed, completed + failed));
   return true;
 }

@@ -183,7 +183,8 @@ export function addJobs(
       hasDeadline: deadline !== null,
     };
     const job = { id, token: 0, attempt: 0, header, payload };
-    const isHeld = header.hasAfter && (replaced === null || queue.waitsForBatch(id));
+    const isHeld =
+      header.hasAfter && (replaced === null || /* mark: debounce-keeps-hold */ queue.waitsForBatch(id));
     if (links !== null) queue.links.add(id, links);
     if (replaced !== null) queue.withdraw(replaced, job);
     if (isHeld) queue.hold(job, due, date);

@@ -64,7 +64,7 @@ const changejob = defineCommand({
     else if (
       how === 'retry' &&
       found.state === 'delayed' &&
-      !queue.waitsForBatch(id) &&
+      /* mark: retry-keeps-hold */ !queue.waitsForBatch(id) &&
       (queue.throttledUntil(found.job) ?? 0) < found.due
     )
       queue.promote(found.job);
@@ -124,7 +124,7 @@ const drainjobs = defineCommand({
         cursor = id;
         const found = liveJob(queue, id);
         if (found === null || /* mark: drain-spares */ found.state === 'running') continue;
-        queue.cancel(found.job);
+        /* mark: drained-job */ queue.cancel(found.job);
         cancelled++;
         bytes += found.job.payload.length;
       }
@@ -163,7 +163,7 @@ const deletequeue = defineCommand({
     // Callers that await a result observe this collection, and removing an absent collection would not wake them.
     queue.part('progress').set('', '');
     removeFromIndex(system, name);
-    orphanLinks(system, queue);
+    /* mark: destroyed-links */ orphanLinks(system, queue);
     for (const part of /* mark: deleted-parts */ parts) part.clear();
     setAlarm(system, name, Number.POSITIVE_INFINITY);
     queue.dates.setNextAlarm();

@@ -33,7 +33,7 @@ export class DeadLetters {
   remove(id: string): boolean {
     if (this.#dead.text(id) === undefined) return false;
     this.#queue.part('notes').delete(id);
-    if (this.#queue.part('links').size > 0) this.#queue.links.removed(id);
+    if (this.#queue.part('links').size > 0) /* mark: deleted-job-links */ this.#queue.links.removed(id);
     this.#dead.delete(id);
     return true;
   }
@@ -48,10 +48,10 @@ export class DeadLetters {
       return false;
     const job = { id, token: 0, attempt: 0, header: { ...header, lostLeases: 0 }, payload };
     if (header.isMember) queue.links.requeued(id);
-    if (header.hasAfter) queue.hold(job, queue.time, 0);
+    if (/* mark: requeue-holds */ header.hasAfter) queue.hold(job, queue.time, 0);
     else queue.enqueue(job, queue.time);
     const notes = queue.notesOf(id);
-    queue.setNotes(id, { ...notes, errors: [] });
+    queue.setNotes(id, /* mark: requeued-notes */ { ...notes, errors: [] });
     // A run that is requeued counts as requested by hand: it holds back later runs, and is not replaced by them.
     if (notes.run !== '') queue.runs.added(decodeRunNote(notes.run).id, id, true);
     this.#dead.delete(id);

@@ -46,7 +46,7 @@ export class JobDeadlines {
   add(id: string, { startWithin, startBy }: Deadline): void {
     const at = Math.min(this.#system.time + (startWithin ?? NEVER), this.#groupTimeOf(startBy));
     this.#deadlines.set(id, encodeScored(at, startBy === null ? null : String(startBy)));
-    this.#queue.wakeAt(at);
+    /* mark: deadline-alarm */ this.#queue.wakeAt(at);
   }
 
   /** Returns the job without its deadline. */
@@ -59,7 +59,7 @@ export class JobDeadlines {
   buryIfLate(job: JobRecord, budget: MoveBudget): boolean {
     if (this.of(job.id) > this.#system.time) return false;
     budget.charge(job.payload.length);
-    this.#queue.buryUnstarted(job, REASON);
+    this.#queue.buryUnstarted(/* mark: late-job */ job, REASON);
     return true;
   }
 

@@ -175,7 +175,7 @@ const savestep = defineCommand({
   events: null,
   run({ system }, { name, id, token, step, result }) {
     const queue = new StoredQueue(system, name);
-    if (queue.held(id, token) === null) return NO;
+    if (/* mark: step-lease */ queue.held(id, token) === null) return NO;
     const notes = queue.notesOf(id);
     const recorded = decodeSteps(notes);
     if (recorded.has(step)) return YES;

@@ -352,7 +352,10 @@ export class StoredQueue {
     this.#record('failed', job, reason);
     const waiting = this.#endLease(job);
     const keepsSlot = delayMs === 0 || this.settings.keyConcurrency === /* mark: ordered-concurrency */ 1;
-    this.enqueue(keepsSlot ? waiting : this.#releaseSlot(waiting), this.time + delayMs);
+    /* mark: retried-job */ this.enqueue(
+      keepsSlot ? waiting : this.#releaseSlot(waiting),
+      this.time + delayMs,
+    );
   }
 
   /**
@@ -389,7 +392,7 @@ export class StoredQueue {
     this.#remove(job);
     this.#record('cancelled', job, '');
     this.history.keepOutcome(job, 'cancelled', null);
-    if (job.header.isMember || job.header.hasAfter) this.links.removed(job.id);
+    if (job.header.isMember || job.header.hasAfter) /* mark: removed-job-links */ this.links.removed(job.id);
     this.part('notes').delete(job.id);
   }
 
@@ -438,7 +441,7 @@ export class StoredQueue {
     if (this.endIfCancelled(job)) return;
     const dead = { ...this.#remove(job), reason, error };
     this.#record('dead', job, reason);
-    if (job.header.isMember || job.header.hasAfter) this.links.died(job.id);
+    if (job.header.isMember || job.header.hasAfter) /* mark: dead-job-links */ this.links.died(job.id);
     this.deadLetters.add(job.id, dead);
   }
 

@@ -72,7 +72,8 @@ function leaseJobs(
     for (let diverted = 0; isolated === null && leased.length < maxJobs && diverted < MAX_JOBS_PER_ENTRY; ) {
       const job = queue.firstDue();
       if (job === null || (job.header.hasDeadline && budget.isSpent)) break;
-      if (job.header.hasDeadline && queue.deadlines.buryIfLate(job, budget)) continue;
+      if (job.header.hasDeadline && /* mark: take-checks-deadline */ queue.deadlines.buryIfLate(job, budget))
+        continue;
       if (queue.revokeExcessSlot(job) || rules.divert(job) || queue.throttle(job)) diverted++;
       else if (system.mayAnswer(1, job.payload.length + (notes?.text(job.id)?.length ?? 0))) lease(job);
       else break;

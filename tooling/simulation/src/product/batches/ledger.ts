@@ -1,0 +1,286 @@
+import { formatJobId, type KvResult, type KvStep } from '@smalti/keyspace';
+import { decodeJobNotes, decodeSteps, decodeTakenJobs, type RunReference } from '@smalti/keyspace/wire';
+import type { PromiseName } from '../promises.ts';
+
+type Step<Op> = Extract<KvStep, { readonly op: Op }>;
+
+/** Receives the broken promises, and the situations that were reached. */
+export interface Reporter {
+  fail(promise: PromiseName, text: string): void;
+  count(situation: string): void;
+}
+
+export interface Run extends RunReference {
+  readonly members: LedgerJob[];
+  /** True once the run has released or failed a held job, or was cancelled. */
+  isDecided: boolean;
+  /** The last group time at which a job or a command referred to the run. */
+  usedAt: number;
+}
+
+export interface LedgerJob {
+  readonly id: string;
+  readonly queue: string;
+  readonly dedupKey: string;
+  readonly batch: Run | undefined;
+  readonly after: Run | undefined;
+  readonly runsAnyway: boolean;
+  readonly steps: Map<string, string>;
+  /** A `free` job is live, and waits for no batch. */
+  state: 'held' | 'free' | 'dead' | 'gone';
+  outcome: 'unfinished' | 'completed' | 'failed';
+  result?: string | undefined;
+  /** The end of the job's own delay, or of its lease. */
+  notBefore: number;
+  /** The group time and the calendar time before which the job must start. */
+  deadline: { readonly at: number; readonly date: number } | null;
+  /** The fencing token of the last attempt, unless its worker has ended it. */
+  token: number | null;
+  /** True if the job was cancelled during an attempt, so that it may be removed when its lease ends. */
+  isCancelled: boolean;
+}
+
+export const countOf = (run: Run, outcome: LedgerJob['outcome']): number =>
+  run.members.filter((job) => job.outcome === outcome).length;
+export const hasEnded = (run: Run): boolean => run.isDecided && countOf(run, 'unfinished') === 0;
+export const labelOf = ({ id, queue }: LedgerJob): string => `job ${formatJobId(id)} of ${queue}`;
+
+/**
+ * Derives jobs and runs from commands and their results, by the manual's rules. It has no counters, references or alarms, and so cannot share
+ * a mistake in those of the state machine.
+ */
+export class BatchLedger {
+  /** The live and dead jobs, and those of a destroyed queue until the next tick. */
+  readonly jobs = new Map<string, LedgerJob>();
+  readonly runs = new Set<Run>();
+  /** The queues that have `keepDead`. */
+  readonly trimmedQueues = new Set<string>();
+  time = 0;
+  leadMs = 0;
+  readonly #newest = new Map<string, Run>();
+  readonly #reporter: Reporter;
+
+  constructor(reporter: Reporter) {
+    this.#reporter = reporter;
+  }
+
+  where(matches: (job: LedgerJob) => boolean): LedgerJob[] {
+    return [...this.jobs.values()].filter(matches);
+  }
+
+  isLate({ deadline }: LedgerJob): boolean {
+    return deadline !== null && (this.time >= deadline.at || this.time - this.leadMs >= deadline.date);
+  }
+
+  /** @param newestRunOf returns the number that the state machine has given to the newest run of a batch. */
+  record(step: KvStep, result: KvResult, newestRunOf: (name: string) => number): void {
+    if (step.op === 'putlinked' && result.kind === 'error') this.#refused(step);
+    if (result.kind === 'error') return;
+    switch (step.op) {
+      case 'putlinked':
+      case 'enqueue':
+        this.#put(step, result, newestRunOf);
+        break;
+      case 'finishjobs':
+      case 'takejobs':
+        this.#taken(step, result);
+        break;
+      case 'drainjobs':
+        for (const job of this.where(({ queue }) => queue === step.name)) this.#cancel(job, 'drained');
+        break;
+      case 'deletequeue':
+        for (const job of this.where(({ queue }) => queue === step.name)) job.state = 'gone';
+        this.trimmedQueues.delete(step.name);
+        break;
+      case 'setlimits':
+        if (step.keepDead !== null) this.trimmedQueues.add(step.name);
+        break;
+      case 'cancelbatch':
+        this.#cancelRun(this.#find(step.batch));
+        break;
+      default:
+        if (result.kind === 'integer' && result.value === 1) this.#changed(step);
+    }
+  }
+
+  release(job: LedgerJob): void {
+    if (job.state === 'held' && job.after) job.after.isDecided = true;
+    job.state = 'free';
+  }
+
+  kill(job: LedgerJob): void {
+    this.release(job);
+    Object.assign(job, { state: 'dead', outcome: 'failed', deadline: null, token: null });
+  }
+
+  remove(job: LedgerJob, how: 'completed' | 'cancelled' | 'drained' | 'destroyed' | 'deleted'): void {
+    if (job.batch) this.#reporter.count(`${how} member`);
+    job.state = 'gone';
+    job.outcome = how === 'completed' ? how : 'failed';
+    this.jobs.delete(job.id);
+  }
+
+  #find(reference: RunReference | null): Run | undefined {
+    const number = reference?.run || this.#newest.get(reference?.name ?? '')?.run;
+    return [...this.runs].find(({ name, run }) => name === reference?.name && run === number);
+  }
+
+  #isInvalid({ batch, after }: Step<'putlinked'>): boolean {
+    if (after !== null && (after.name === batch?.name || !this.#find(after))) return true;
+    return batch !== null && batch.run !== 0 && !this.#find(batch);
+  }
+
+  #refused(put: Step<'putlinked'>): void {
+    const run = this.#find(put.batch);
+    const isOtherRun = ({ batch }: LedgerJob) =>
+      batch?.name !== put.batch?.name || batch !== run || (run !== undefined && hasEnded(run));
+    const hasConflict = this.where(
+      ({ queue, dedupKey }) => queue === put.name && dedupKey !== '' && put.dedupKeys.includes(dedupKey),
+    ).some((job) => isOtherRun(job) || job.after?.name !== put.after?.name);
+    if (!hasConflict && !this.#isInvalid(put))
+      this.#reporter.fail('batches-are-counted', `a valid put to ${put.name} was refused`);
+  }
+
+  #join(reference: RunReference, isRepeated: boolean, newestRunOf: (name: string) => number): Run {
+    const [{ name }, found] = [reference, this.#find(reference)];
+    if (found && (reference.run !== 0 || isRepeated || !hasEnded(found))) return found;
+    const run = { name, run: newestRunOf(name), members: [], isDecided: false, usedAt: this.time };
+    if (found) this.#reporter.count('reused batch name');
+    if (run.run === found?.run) this.#reporter.fail('batches-are-counted', `an ended run of ${name} goes on`);
+    this.runs.add(run);
+    this.#newest.set(name, run);
+    return run;
+  }
+
+  #put(put: Step<'putlinked' | 'enqueue'>, result: KvResult, newestRunOf: (name: string) => number): void {
+    const linked = put.op === 'putlinked' ? put : null;
+    if (linked && this.#isInvalid(linked))
+      this.#reporter.fail('held-jobs-wait', `an invalid put to ${put.name} was accepted`);
+    const added = result.kind === 'scored' ? result.members.filter((each) => each !== null) : [];
+    const isRepeated = added.length > 0 && added.every(({ score }) => score === 0);
+    const batch = linked?.batch ? this.#join(linked.batch, isRepeated, newestRunOf) : undefined;
+    const after = this.#find(linked?.after ?? null);
+    for (const run of [batch, after]) if (run) run.usedAt = this.time;
+    const date = linked?.startBy ?? Infinity;
+    const deadline = {
+      at: Math.min(this.time + (linked?.startWithin ?? Infinity), date + this.leadMs),
+      date,
+    };
+    for (const [place, { member: id, score }] of added.entries()) {
+      const holder = this.jobs.get(id);
+      const replaceable = { deadline, notBefore: this.time + put.delay, steps: new Map() };
+      if (holder && (batch || after) && (holder.batch !== batch || holder.after?.name !== after?.name))
+        this.#reporter.fail(
+          'batches-are-counted',
+          `${labelOf(holder)} has absorbed a put with other batches`,
+        );
+      if (score === 0) continue;
+      if (holder) {
+        this.#reporter.count(`debounced ${holder.state} job`);
+        Object.assign(holder, replaceable);
+        continue;
+      }
+      const job: LedgerJob = {
+        ...replaceable,
+        id,
+        queue: put.name,
+        dedupKey: put.dedupKeys[place] ?? '',
+        batch,
+        after,
+        runsAnyway: linked?.runsAnyway === true,
+        state: after ? 'held' : 'free',
+        outcome: 'unfinished',
+        token: null,
+        isCancelled: false,
+      };
+      this.jobs.set(id, job);
+      batch?.members.push(job);
+    }
+  }
+
+  #taken(step: Step<'takejobs' | 'finishjobs'>, result: KvResult): void {
+    const reporter = this.#reporter;
+    const lost = result.kind === 'results' ? result.results[2] : undefined;
+    for (const [id, token] of step.op === 'finishjobs' ? step.leases : []) {
+      // One command can name an old lease of a job beside the current one.
+      const losses = lost?.kind === 'values' ? lost.values.filter((each) => each === id).length : 0;
+      const tries = step.op === 'finishjobs' ? step.leases.filter(([each]) => each === id).length : 0;
+      const job = this.jobs.get(id);
+      if (job?.token === token && losses < tries) this.#complete(job, '');
+    }
+    const { jobs, expired } = decodeTakenJobs(result);
+    for (const job of this.where(({ id }) => expired.some((each) => each.id === id && each.isDead)))
+      this.kill(job);
+    for (const { id, token, notes, terms } of jobs) {
+      const job = this.jobs.get(id);
+      if (job?.state !== 'free') {
+        reporter.fail('held-jobs-wait', `job ${formatJobId(id)} has started while ${job?.state ?? 'gone'}`);
+        continue;
+      }
+      if (this.time < job.notBefore)
+        reporter.fail(
+          job.token ? 'jobs-are-released-once' : 'held-jobs-wait',
+          `${labelOf(job)} starts early`,
+        );
+      if (this.isLate(job)) reporter.fail('deadlines-hold', `${labelOf(job)} has started after its deadline`);
+      const [found, recorded] = [[...decodeSteps(decodeJobNotes(notes))].join(), [...job.steps].join()];
+      if (found !== recorded)
+        reporter.fail(
+          'steps-are-kept',
+          `${labelOf(job)} starts with the steps [${found}], not [${recorded}]`,
+        );
+      if (recorded !== '') reporter.count('attempt with recorded steps');
+      Object.assign(job, { token, deadline: null, notBefore: this.time + terms.leaseMs });
+    }
+  }
+
+  /** Records a command that has changed one job. */
+  #changed(step: KvStep): void {
+    const job = this.jobs.get(String(step.op === 'deadjobs' ? step.ids[0] : 'id' in step && step.id));
+    if (job === undefined) return;
+    const how = 'how' in step ? step.how : step.op;
+    if (step.op === 'savestep') {
+      if (step.token !== job.token)
+        this.#reporter.fail('steps-are-kept', `${labelOf(job)} has recorded a step without its lease`);
+      if (!job.steps.has(step.step)) job.steps.set(step.step, step.result);
+    } else if (step.op === 'finish') this.#complete(job, step.result);
+    else if (how === 'done') this.#complete(job, undefined);
+    else if (how === 'bury' || how === 'dead') this.kill(job);
+    else if (how === 'cancel') this.remove(job, 'cancelled');
+    else if (how === 'canceljob') this.#cancel(job, 'cancelled');
+    else if (how === 'remove') this.remove(job, 'deleted');
+    else if (how === 'retry' || how === 'revive') this.#retry(job);
+    else if (step.op === 'settle' || step.op === 'failjob') {
+      job.notBefore = this.time + step.delay;
+      if (how !== 'keep') job.token = null;
+    }
+  }
+
+  #retry(job: LedgerJob): void {
+    job.notBefore = 0;
+    if (job.state !== 'dead') return;
+    job.state = job.after ? 'held' : 'free';
+    job.outcome = 'unfinished';
+    this.#reporter.count(`requeued ${job.state} job`);
+  }
+
+  #complete(job: LedgerJob, result: string | undefined): void {
+    job.result = result;
+    this.remove(job, 'completed');
+  }
+
+  #cancel(job: LedgerJob, how: 'cancelled' | 'drained'): void {
+    if (job.state === 'dead' || job.state === 'gone') return;
+    if (job.token === null) this.remove(job, how);
+    else job.isCancelled = true;
+  }
+
+  #cancelRun(run: Run | undefined): void {
+    if (run === undefined) return;
+    Object.assign(run, { isDecided: true, usedAt: this.time });
+    for (const job of this.where(
+      ({ batch, after, state }) => batch === run || (after === run && state === 'held'),
+    ))
+      this.#cancel(job, 'cancelled');
+  }
+}

@@ -1,0 +1,214 @@
+import { formatJobId } from '@smalti/keyspace';
+import { type Job, type PutOptions, UnrecoverableError } from 'smalti';
+import { type App, allOf } from '../app.ts';
+import { labelOf } from '../batches/ledger.ts';
+import { BatchOracle } from '../batches/oracle.ts';
+import type { Cluster } from '../cluster.ts';
+import type { Entry } from '../observed-machine.ts';
+import type { RunningWorkload, Workload } from '../plan.ts';
+import { MAX_RECOVERY_MS } from '../world.ts';
+
+const OPTIONS = { leaseMs: 5_000, attempts: 1_000, maxLostLeases: 1_000, backoff: 100 };
+const QUEUES = ['kept', 'trimmed'] as const;
+const KINDS = ['plain', 'plain', 'plain', 'failing', 'postponed', 'dying', 'growing'] as const;
+/** Every node learns within this time that memory is full, or free again. */
+const MEMORY_NEWS_MS = 2_000;
+
+interface Task {
+  /** A `growing` job adds a member to its batch. The other kinds say how the first attempt ends, after its step. */
+  readonly kind: (typeof KINDS)[number];
+  readonly number: number;
+  /** The tasks whose work must be done before this one starts. */
+  readonly needs: readonly number[];
+}
+
+/** Puts trees of jobs with steps and deadlines under a few batch names, and ends their jobs in every possible way. */
+export const workload: Workload = {
+  situations: [
+    'released job',
+    'job that dies with its batch',
+    'attempt with recorded steps',
+    'reused batch name',
+    'late free job',
+    'late held job',
+    'requeued held job',
+    'cancelled member',
+    'drained member',
+    'destroyed member',
+    'deleted member',
+  ],
+  isDemandedBy: ({ hasBatches }) => hasBatches === true,
+  create: (cluster) => new Batches(cluster),
+};
+
+class Batches implements RunningWorkload {
+  readonly #cluster: Cluster;
+  readonly #prefix: string;
+  readonly #oracle: BatchOracle;
+  /** The first record of each job's step in the log. */
+  readonly #records = new Map<string, { readonly token: number; readonly result: string }>();
+  readonly #started = new Set<number>();
+  readonly #worked = new Set<number>();
+  #taskCount = 0;
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster;
+    this.#prefix = `${cluster.prefix}batches `;
+    this.#oracle = new BatchOracle(this.#prefix, cluster.world);
+  }
+
+  run(app: App): Promise<unknown> {
+    const workers = QUEUES.map((name) =>
+      this.#queue(app, name).work((job) => this.#handle(app, job), {
+        concurrency: 2,
+        ...(name === 'trimmed' && { keepDead: { maxJobs: 1 } }),
+      }),
+    );
+    return Promise.all([
+      app.persist('jobs-run', Promise.all(workers)),
+      app.loop(
+        () => this.#cluster.paced(20_000),
+        async () => {
+          const name = this.#prefix + app.random.below(3);
+          await (app.random.chance(0.5) ? this.#putTree(app, name) : this.#putInTurn(app, name));
+          await app.sleep(app.random.between(0, 500));
+          await this.#disturb(app, name);
+        },
+      ),
+    ]);
+  }
+
+  observe(entry: Entry): void {
+    this.#oracle.observe(entry);
+    const { command, result } = entry;
+    if (command?.op !== 'savestep' || result?.kind !== 'integer' || result.value !== 1) return;
+    const id = formatJobId(command.id);
+    if (!this.#records.has(id)) this.#records.set(id, command);
+  }
+
+  async check(app: App): Promise<void> {
+    await this.#demandEnd();
+    if (this.#cluster.shape.hasMemoryLimit) await this.#checkFullMemory(app);
+  }
+
+  #queue({ smalti, random }: App, name: string = random.pick(QUEUES)) {
+    return smalti.queue<Task>(this.#prefix + name, OPTIONS);
+  }
+
+  #task(kind: Task['kind'], needs: readonly Task[] = []): Task {
+    return { kind, number: this.#taskCount++, needs: needs.map(({ number }) => number) };
+  }
+
+  #timing({ random }: App): PutOptions {
+    const startBy = Math.ceil(this.#cluster.world.wallNow) + random.pick([0, 1_000]);
+    const startWithinMs = random.pick([5, 300, 3_000]);
+    return random.pick([{}, {}, { key: 'k' }, { delayMs: 1_000 }, { startWithinMs }, { startBy }]);
+  }
+
+  /** Puts the held jobs before their members, which only a transaction allows. */
+  #putTree(app: App, name: string): Promise<unknown> {
+    const leaves = [0, 1].map(() => this.#task(app.random.pick(KINDS)));
+    const [branch, top] = [this.#task('plain', leaves), `${name} top`];
+    return app.smalti.transaction((tx) => {
+      tx.on(this.#queue(app)).put(this.#task('failing', [branch]), { after: top });
+      tx.on(this.#queue(app)).put(branch, { after: name, batch: top });
+      tx.on(this.#queue(app)).putAll(leaves, { ...this.#timing(app), batch: name });
+    });
+  }
+
+  async #putInTurn(app: App, name: string): Promise<void> {
+    const { random } = app;
+    const members = Array.from({ length: random.below(4) }, () => this.#task(random.pick(KINDS)));
+    await this.#queue(app).putAll(members, { ...this.#timing(app), batch: name });
+    const onBatchFailure = random.pick(['die', 'run'] as const);
+    await this.#queue(app)
+      .put(this.#task('plain'), { ...this.#timing(app), after: name, onBatchFailure })
+      .catch((error: Error) => {
+        // A jump of the clocks can expire the run between the two puts. The oracle judges the refusal.
+        if (!error.message.includes('was not found')) throw error;
+      });
+  }
+
+  async #disturb(app: App, name: string): Promise<void> {
+    const { random } = app;
+    const [queue, running] = [this.#queue(app), random.chance(0.5)];
+    const withOne = async (
+      state: 'dead' | 'delayed' | 'running',
+      change: (id: string) => Promise<unknown>,
+    ) => {
+      const jobs = await allOf(queue.list(state));
+      if (jobs.length > 0) await change(random.pick(jobs).id);
+    };
+    const requeue = () => withOne('dead', (id) => queue.retry(id));
+    await random.pick<() => Promise<unknown>>([
+      requeue,
+      requeue,
+      requeue,
+      () => withOne('delayed', (id) => queue.retry(id)),
+      () => withOne(running ? 'running' : 'delayed', (id) => queue.cancel(id, { running })),
+      () => app.smalti.batch(name).cancel({ running }),
+      () => queue.drain(),
+      () => queue.destroy(),
+    ])();
+  }
+
+  async #handle(app: App, job: Job<Task>): Promise<number | undefined> {
+    const { kind, number, needs } = job.value;
+    if (!needs.every((each) => this.#worked.has(each)))
+      this.#cluster.world.fail('held-jobs-wait', `job ${job.id} runs before the members of its transaction`);
+    const isFirst = !this.#started.has(number);
+    this.#started.add(number);
+    await this.#step(app, job);
+    if (isFirst && kind === 'failing') throw new Error('it fails');
+    if (isFirst && kind === 'dying') throw new UnrecoverableError('it dies');
+    if (isFirst && kind === 'postponed') return void (await job.giveBack(200));
+    this.#worked.add(number);
+    if (kind === 'growing')
+      await app.smalti.transaction((tx) => {
+        tx.on(this.#queue(app)).put(this.#task('plain'), { batch: job.batch?.name });
+        tx.done(job);
+      });
+    return number % 2 === 0 ? number : undefined;
+  }
+
+  async #step(app: App, job: Job<Task>): Promise<void> {
+    const { world } = this.#cluster;
+    const token = Number('token' in job.held && job.held.token);
+    const result = await job.step('work', async () => {
+      if ((this.#records.get(job.id)?.token ?? token) < token)
+        world.fail('steps-are-kept', `job ${job.id} runs a step that an earlier attempt has recorded`);
+      await app.sleep(app.random.between(0, 600));
+      return token;
+    });
+    const recorded = this.#records.get(job.id)?.result;
+    if (recorded !== String(result))
+      world.fail(
+        'steps-are-kept',
+        `the step of job ${job.id} returns ${result}, but the log has ${recorded}`,
+      );
+  }
+
+  #demandEnd(): Promise<void> {
+    return this.#cluster.world.demand('held-jobs-move-on', MAX_RECOVERY_MS, () => {
+      const [job] = this.#oracle.ledger.where(({ state }) => state === 'held' || state === 'free');
+      return job === undefined ? null : `${labelOf(job)} is still ${job.state}`;
+    });
+  }
+
+  /** While memory stays full, a member passes its deadline, its failure cascades, and the root runs its step. */
+  async #checkFullMemory(app: App): Promise<void> {
+    const { world, durable } = this.#cluster;
+    const [idle, root] = [this.#queue(app, 'idle'), this.#task('failing')];
+    const [lower, upper] = [`${this.#prefix}lower`, `${this.#prefix}upper`];
+    await world.sleep(MEMORY_NEWS_MS);
+    await idle.put(this.#task('plain'), { batch: lower, startWithinMs: 3 * MEMORY_NEWS_MS });
+    await idle.put(this.#task('plain'), { after: lower, batch: upper });
+    await this.#queue(app).put(root, { after: upper, onBatchFailure: 'run' });
+    const free = this.#cluster.fillMemory(durable);
+    await this.#demandEnd();
+    if (!this.#worked.has(root.number))
+      world.fail('held-jobs-move-on', 'a job has not run under full memory');
+    free();
+    await world.sleep(MEMORY_NEWS_MS);
+  }
+}
