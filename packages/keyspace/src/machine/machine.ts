@@ -150,6 +150,11 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return new StoredQueue(this.#database.system, name).held(id, token)?.payload.length ?? 0;
   }
 
+  /** Returns true if the job was put before all other running jobs of its queue. */
+  isOldestRunning({ name, id }: HeldJob): boolean {
+    return new StoredQueue(this.#database.system, name).part('running').content?.at(0)?.[0] === id;
+  }
+
   /** The bytes that commands have used of their memory allowances so far: see {@link KvLimits}. */
   get spentBytes(): number {
     return spentBytes(this.#database);

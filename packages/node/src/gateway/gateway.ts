@@ -133,7 +133,10 @@ export class Gateway<Command = KvCommand> {
     const reserveLeft =
       reserve === undefined
         ? Number.POSITIVE_INFINITY
-        : this.#reserve.leftFor(reserve.kind, { isLimited, freeBytes: free });
+        : this.#reserve.leftFor(this.#leadsSteps(command as KvCommand) ? 'limited' : reserve.kind, {
+            isLimited,
+            freeBytes: free,
+          });
     const fits = this.#fits(demands, free) && (reserve?.bytes ?? 0) <= reserveLeft;
     const draw = fits
       ? reserve && ({ by: 'operation', bytes: reserve.bytes } as const)
@@ -241,6 +244,15 @@ export class Gateway<Command = KvCommand> {
     this.#reservedBytes += bytes;
     this.#inFlight[kind] += 1;
     return { refused: null, command, bytes, draw, kind };
+  }
+
+  /**
+   * Returns true for a step of a queue's oldest running job, which gets a larger share of the reserve. Half-finished jobs could otherwise
+   * use up the share of steps, and none could finish and free its memory.
+   */
+  #leadsSteps(command: KvCommand): boolean {
+    const { machine } = this.#deps;
+    return isKeyspace(machine) && command.op === 'savestep' && machine.isOldestRunning(command);
   }
 
   /** Returns true if the free memory, less that of the commands in flight, is enough for a command's arguments. */

@@ -125,7 +125,7 @@ describe('while memory is full', () => {
     expect(fullAfter(...before).exhaust(command)).toBeLessThanOrEqual(RESERVE / 2 + 1_000);
   });
 
-  it('steps are recorded on three eighths of the reserve, which leaves room for locks, and a job that ends returns its share', () => {
+  it('steps are recorded on three eighths of the reserve, which leaves room for locks, and for the oldest job to finish', () => {
     const { exhaust, send, take } = fullAfter(jobs);
     const leases = [take(), take()].filter((lease) => lease !== undefined);
     const save = (at: number) =>
@@ -136,6 +136,7 @@ describe('while memory is full', () => {
       true,
       true,
     ]);
+    expect([send(save(101)), send(save(100))]).toEqual([null, { kind: 'integer', value: 1 }]);
     send({ op: 'finish', ...leases[0], result: '' } as KvCommand);
     expect(send(save(101))).toEqual({ kind: 'integer', value: 1 });
   });

@@ -13,14 +13,16 @@ import { warnOnce } from '../../calls/warnings.ts';
 import { aborting, firstOf, Notifier } from '../../waiting/deadline.ts';
 import { UnrecoverableError } from '../model/job-error.ts';
 import { storedJson } from '../model/job-info.ts';
-import { RESEND_DELAY_MS } from '../model/job-options.ts';
 import type { JobLease } from './job-lease.ts';
 
 /** The machine version that introduced steps. */
 const STEPS_SINCE = 6;
+const RECORD_RETRY_MS = 250;
 
 /** The steps of one attempt. The results of earlier attempts arrive with the job, and only the holder of its lease can add to them. */
 export class Steps {
+  /** True once a step has thrown. The handler may then end the attempt while parallel steps run. */
+  hasThrown = false;
   readonly #lease: JobLease;
   readonly #earlier: ReadonlyMap<string, string>;
   /** The names of the steps that are running or have finished in this attempt. */
@@ -61,9 +63,10 @@ export class Steps {
 
   /** Waits for the running steps, for one lease at most. A failure that ended the attempt before their records would repeat their effects. */
   settled(): Promise<void> {
-    const { at, terms, signal } = this.#lease;
-    const isOver = (): boolean => !this.isRunning || signal.aborted;
-    return this.#ended.until(at.client.clock, isOver, terms.leaseMs, aborting(signal));
+    const lease = this.#lease;
+    const isOver = (): boolean => !this.isRunning || lease.isEnded || lease.isLost;
+    lease.onDisposed(() => this.#ended.notify());
+    return this.#ended.until(lease.at.client.clock, isOver, lease.terms.leaseMs);
   }
 
   /** Throws before the effect if its record is bound to fail, or if the attempt should stop. */
@@ -88,6 +91,7 @@ export class Steps {
       } catch (error) {
         // The handler may try this step again.
         this.#used.delete(step);
+        this.hasThrown = true;
         throw error;
       }
       const result = await this.#record(step, value).catch((cause: SmaltiError) => {
@@ -122,7 +126,7 @@ export class Steps {
           'step',
           () => `a step waits until its result can be stored: ${(error as Error).message}`,
         );
-        await firstOf(at.client.clock, RESEND_DELAY_MS, aborting(at.client.ended));
+        await firstOf(at.client.clock, RECORD_RETRY_MS, aborting(at.client.ended));
         lease.checkHeld();
       }
     }

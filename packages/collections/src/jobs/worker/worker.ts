@@ -240,8 +240,12 @@ export class Worker<V> {
     const limitMs = lease.job.extras.timeLimitMs || this.#defaults.timeLimitMs;
     const job = new Job(lease, this.#values);
     const run = (): unknown => this.#handler(job);
-    const attempt = (): unknown =>
-      limitMs === 0 ? run() : withinTimeLimit(lease, limitMs, run, (ended) => this.#overran(ended, lease));
+    let isAbandoned = false;
+    const abandon = (ended: Promise<void>): void => {
+      isAbandoned = true;
+      this.#overran(ended, lease);
+    };
+    const attempt = (): unknown => (limitMs === 0 ? run() : withinTimeLimit(lease, limitMs, run, abandon));
     try {
       const result = await (this.#tracing === null ? attempt() : this.#tracing.during(job, lease, attempt));
       if (result !== undefined && this.#defaults.keepResultMs > 0 && lease.job.extras.keepResultMs === 0)
@@ -251,7 +255,7 @@ export class Worker<V> {
         ? () => lease.giveBack()
         : () => lease.doneAmong(this.#taker.completions, result);
     } catch (thrown) {
-      if (lease.steps?.isRunning) await lease.steps.settled();
+      if (lease.steps?.isRunning && !isAbandoned) await lease.steps.settled();
       const isShutdown =
         timedOut.aborted || (this.#stop.aborted && isInterruption(thrown, this.#stop.reason));
       return isShutdown ? () => /* mark: interrupted-job */ lease.giveBack() : this.#failure(lease, thrown);
