@@ -58,6 +58,7 @@ const FOREIGN_NAMES: Readonly<Record<string, string>> = {
   children: 'after',
   failParentOnFailure: 'onBatchFailure',
   ignoreDependencyOnFailure: 'onBatchFailure',
+  offset: 'startAt',
   startAfter: 'runAt',
   max: 'limit',
   points: 'limit',

@@ -145,10 +145,10 @@ export function putCommand<V>(
 export function runAtOf(where: string, given: Date | number | string, option = 'runAt'): number {
   const text = typeof given === 'string' ? given.trim() : '';
   const ms = ISO_DATE.test(text) ? parseDate(text) : Number(given);
-  const isDate = typeof given === 'object' && !Array.isArray(given);
+  const isDate = ISO_DATE.test(text) || (typeof given === 'object' && !Array.isArray(given));
   if ((isDate || ms >= MIN_RUN_AT_MS) && ms <= MAX_RUN_AT_MS) return Math.max(0, Math.ceil(ms));
   const expected =
-    'a valid Date, milliseconds since 1970, or an existing date with a time zone such as 2027-01-31T09:00:00Z';
+    'a valid Date, milliseconds since 1970 (a number before 1973 is taken for a mistake), or an existing date with a time zone such as 2027-01-31T09:00:00Z';
   throw badOption(
     where,
     option,

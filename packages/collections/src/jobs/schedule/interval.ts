@@ -34,11 +34,10 @@ export function intervalOf(where: string, given: string | Interval): IntervalSpe
 
 /** Unlike `runAt`, a start may well be in 1970, to align the occurrences. */
 function startOf(where: string, given: Date | number | string): number {
-  const isExact = given === 0 || (typeof given === 'string' && new Date(given).toJSON() === given);
-  const date = isExact ? new Date(given) : given;
-  if (date instanceof Date && date.getTime() < 0)
-    throw badOption(where, 'startAt', date.toJSON(), 'in 1970 or later');
-  return runAtOf(where, date, 'startAt');
+  const startAt = given === 0 ? 0 : runAtOf(where, given, 'startAt');
+  const date = new Date(given);
+  if (date.getTime() < 0) throw badOption(where, 'startAt', date.toJSON(), 'in 1970 or later');
+  return startAt;
 }
 
 /** Returns the stored form. It takes the place of a cron expression, so that every release can show it. */
