@@ -203,6 +203,50 @@ describe('a batch', () => {
   });
 });
 
+describe('a name that is used again', () => {
+  const ends: Record<string, (all: Group) => Promise<unknown>> = {
+    'its queues were drained': ({ parts, wholes }) => wholes.drain().then(() => parts.drain()),
+    'it was cancelled under a running member': ({ take, batch }) => take().then(() => batch.cancel()),
+  };
+  for (const [how, end] of Object.entries(ends))
+    scenario(`inherits no failure after ${how}`, async (all) => {
+      await all.parts.putAll(['a', 'b'], { batch: 'b' });
+      await all.wholes.put('old', { after: 'b' });
+      await end(all);
+      await all.parts.put('c', { batch: 'b' });
+      expect(await all.batch.status()).toMatchObject({ total: 1, failed: 0 });
+    });
+
+  scenario('keeps the puts of one producer in one run', async ({ parts, wholes, take, kill, batch }) => {
+    await parts.put('yesterday', { batch: 'b' });
+    await wholes.cancel((await wholes.put('yesterday', { after: 'b' })).id);
+    await parts.put('page 1', { batch: 'b' });
+    await (await take()).done();
+    await kill();
+    await parts.put('page 2', { batch: 'b' });
+    expect(await batch.status()).toMatchObject({ unfinished: 1, failed: 1 });
+  });
+
+  scenario("refuses a held job as a duplicate of the last run's", async ({ parts, wholes, take }) => {
+    await parts.putAll([], { batch: 'b' });
+    await wholes.put('old', { after: 'b', dedupKey: 'd' });
+    await take(wholes);
+    await parts.put('part', { batch: 'b' });
+    await expect(wholes.put('new', { after: 'b', dedupKey: 'd' })).rejects.toThrow('of an earlier run');
+  });
+});
+
+scenario(
+  'cancel counts the held jobs that ticks remove, and removes a run without jobs',
+  async ({ parts, wholes, batch }) => {
+    await parts.put('part', { batch: 'b' });
+    await wholes.putAll(Array(1_100).fill(''), { after: 'b' });
+    expect([await batch.cancel(), await batch.status()]).toMatchObject([{ cancelled: 1_101 }, { failed: 1 }]);
+    await batch.cancel();
+    expect(await batch.status()).toBeUndefined();
+  },
+);
+
 describe('a deadline for starting', () => {
   scenario('kills a job in a paused queue, and a requeue clears it', async ({ bench, parts, take }) => {
     await parts.pause();

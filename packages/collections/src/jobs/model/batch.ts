@@ -110,17 +110,15 @@ export class Batch<R = unknown> {
       if (page.next === null) return;
       page = await this.#page(page.batch, page.next, MEMBERS_PER_PAGE, options);
       if (page === null)
-        throw new SmaltiError(
-          'REJECTED',
-          `${this.#at.where} was removed while its members were read, an hour after its last job`,
-          { details: { reason: 'not-found' } },
-        );
+        throw new SmaltiError('REJECTED', `${this.#at.where} was removed while its members were read`, {
+          details: { reason: 'not-found' },
+        });
     }
   }
 
   /**
    * Cancels the jobs that wait for the batch, and its waiting and delayed members. A large batch takes many log entries, to each of which
-   * `timeoutMs` applies, and workers go on meanwhile.
+   * `timeoutMs` applies, and workers go on meanwhile. A run without live or dead jobs is removed with its results.
    */
   async cancel(options: CancelOptions = {}): Promise<BatchCancelled> {
     const { running, call } = readCancelOptions(this.#at.where, options);

@@ -46,6 +46,9 @@ export interface Hold {
   readonly date: number;
 }
 
+/** A run is decided when a job stops waiting for it, for whatever reason. It then ends with its last member. A cancelled run has ended at once. */
+const [OPEN, DECIDED, CANCELLED] = [0, 1, 2];
+
 /** A run's record. The properties are stored in this order. */
 function decodeRun(text: string) {
   const reader = new PackedReader(text);
@@ -57,8 +60,7 @@ function decodeRun(text: string) {
     /** The number of live and dead jobs whose links name the run. */
     references: reader.number(),
     resultBytes: reader.number(),
-    /** 1 once a held job was released or has died, or the run was cancelled. */
-    isDecided: reader.number(),
+    phase: reader.number(),
     /** 1 while the held jobs of a cancelled run are being removed. */
     isCancelling: reader.number(),
   };
@@ -114,8 +116,8 @@ export class BatchRun {
 
   /** True if the next member that is put by name starts a new run. */
   get hasEnded(): boolean {
-    const { isDecided, unfinished } = this.record;
-    return isDecided === 1 && unfinished === 0;
+    const { phase, unfinished } = this.record;
+    return phase === CANCELLED || (phase === DECIDED && unfinished === 0);
   }
 
   get view(): BatchView {
@@ -186,20 +188,27 @@ export class BatchRun {
     if (this.#held.size === 1) /* mark: hold-sets-alarm */ this.renewAlarm();
   }
 
-  /** Does nothing if the job is not held. @param decides is true if the job is released or has died. */
-  endHold(id: string, decides: boolean): void {
+  /** Does nothing if the job is not held. */
+  endHold(id: string): void {
     if (this.#held.text(id) === undefined) return;
     this.#held.delete(id);
     this.#update((record) => {
-      if (decides) record.isDecided = 1;
+      if (record.phase === OPEN) record.phase = DECIDED;
       if (this.#held.size === 0) record.isCancelling = 0;
+    });
+  }
+
+  /** Keeps the run from ending until another job has waited for it, so that the puts of one producer do not fall into two runs. */
+  reopen(): void {
+    this.#update((record) => {
+      record.phase = OPEN;
     });
   }
 
   /** From now on, the run cancels the jobs that it holds, until none is left. */
   cancel(): void {
     this.#update((record) => {
-      record.isDecided = 1;
+      record.phase = CANCELLED;
       record.isCancelling = Number(this.#held.size > 0);
     });
   }

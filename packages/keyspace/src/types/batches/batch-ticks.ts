@@ -43,29 +43,26 @@ function removeOrphans(system: Database, key: string, budget: MoveBudget): void 
   setAlarm(system, key, orphans.size > 0 ? system.time : Number.POSITIVE_INFINITY, 'batch');
 }
 
-/** Releases, fails or cancels held jobs, oldest first, and returns their number. The run must be cancelling, or have no unfinished member. */
-export function decideHeldJobs(system: Database, run: BatchRun, budget: MoveBudget): number {
-  let count = 0;
+/** Releases, fails or cancels held jobs, oldest first. The run must be cancelling, or have no unfinished member. */
+export function decideHeldJobs(system: Database, run: BatchRun, budget: MoveBudget): void {
   for (let hold = run.firstHold; hold !== null && !budget.isSpent; hold = run.firstHold)
-    if (decide(new StoredQueue(system, hold.queue, budget), run, hold, budget)) count++;
-  return count;
+    decide(new StoredQueue(system, hold.queue, budget), run, hold, budget);
 }
 
-/** Returns false if the job was deleted with its queue. */
-function decide(queue: StoredQueue, run: BatchRun, hold: Hold, budget: MoveBudget): boolean {
+function decide(queue: StoredQueue, run: BatchRun, hold: Hold, budget: MoveBudget): void {
   const { name, completed, failed, isCancelling } = run.record;
   const job = queue.find(hold.id);
   budget.charge(job?.payload.length);
-  run.endHold(hold.id, job !== null);
-  if (job === null) return false;
+  run.endHold(hold.id);
+  // The job may have been deleted with its queue.
+  if (job === null) return;
   if (isCancelling === 1) queue.cancel(job);
   else if (/* mark: failed-members */ failed === 0 || queue.links.of(job.id).runsAnyway)
     queue.release(job, hold);
   else queue.buryUnstarted(job, failureReason(name, failed, completed + failed));
-  return true;
 }
 
 /** The reason is part of the replicated state, so its wording must never change. */
 function failureReason(name: string, failed: number, total: number): string {
-  return `batch ${name} failed: ${failed} of ${total} members did not complete; requeue dead members before this job`;
+  return `batch ${name} failed: ${failed} of ${total} members died or were cancelled. If all of those can be requeued, do that before requeuing this job; otherwise put it again with onBatchFailure: 'run'`;
 }

@@ -34,7 +34,7 @@ export class JobLinks {
   died(id: string): void {
     const { batch, after } = this.of(id);
     this.#runOf(batch)?.moveMember(id, 'dead', 0);
-    this.#runOf(after)?.endHold(id, true);
+    this.#runOf(after)?.endHold(id);
   }
 
   requeued(id: string): void {
@@ -56,7 +56,7 @@ export class JobLinks {
     const [batch, after] = [this.#runOf(links.batch), this.#runOf(links.after)];
     this.#links.delete(id);
     batch?.moveMember(id, stateIn(batch), -1, result);
-    after?.endHold(id, false);
+    after?.endHold(id);
     after?.addReferences(-1);
   }
 

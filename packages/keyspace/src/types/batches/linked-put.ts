@@ -85,13 +85,16 @@ function resolveLinks(system: Database, command: Addition & Links): Links | KvEr
     return (
       links.batch?.name !== batch?.name ||
       links.batch?.run !== joined?.id ||
-      links.after?.name !== after?.name
+      links.after?.name !== after?.name ||
+      // Nothing would wait for the members of the newer run.
+      (links.after?.run !== awaited?.id && awaited?.members.size !== 0)
     );
   });
   if (conflict >= 0)
     return error(
-      `ERR no job was added: the dedupKey ${command.dedupKeys[conflict]} is held by a job with another batch or after; make the batch's name part of the key`,
+      `ERR no job was added: the dedupKey ${command.dedupKeys[conflict]} is held by a job with another batch or after, or of an earlier run; use keys that are unique to this run`,
     );
+  if (batch?.run === 0 && !isRepeated) joined?.reopen();
   return {
     batch: batch && { name: batch.name, run: (joined ?? BatchRun.start(system, batch.name)).id },
     after: after && awaited && { name: after.name, run: awaited.id },

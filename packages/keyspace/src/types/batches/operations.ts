@@ -13,11 +13,14 @@ import { decideHeldJobs } from './batch-ticks.ts';
 import { putlinked, runReference } from './linked-put.ts';
 import type { BatchPage, CancelledPage, MemberView, RunReference } from './views.ts';
 
+const ABOVE_ALL_IDS = '\xff';
+const NOTHING_CANCELLED = json({ cancelled: 0, next: null } satisfies CancelledPage);
+
 const touchesBatch = ({ batch }: { readonly batch: RunReference }): Touches => [['batch', batch.name]];
 
 /**
  * Cancels a bounded number of a run's jobs: first those that it holds, and then the members whose ids are less than `before`, newest first.
- * A running member is cancelled only if `running` is set. The result is a `CancelledPage`.
+ * A running member is cancelled only if `running` is set. A run without jobs is removed, which frees its results. The result is a `CancelledPage`.
  */
 const cancelbatch = defineCommand({
   op: 'cancelbatch',
@@ -30,10 +33,16 @@ const cancelbatch = defineCommand({
   events: null,
   run({ system }, { batch, before, running }) {
     const run = BatchRun.find(system, batch);
-    if (run === null) return json({ cancelled: 0, next: null } satisfies CancelledPage);
+    if (run === null) return NOTHING_CANCELLED;
+    if (before === null && run.record.references === 0) {
+      run.remove();
+      return NOTHING_CANCELLED;
+    }
     const budget = new MoveBudget();
-    run.cancel();
-    let [cancelled, cursor] = [decideHeldJobs(system, run, budget), before];
+    // Ticks cancel held jobs too, so the first command counts them all.
+    let [cancelled, cursor] = before === null ? [run.view.held, ABOVE_ALL_IDS] : [0, before];
+    if (before === null) run.cancel();
+    if (run.record.isCancelling === 1) decideHeldJobs(system, run, budget);
     for (const id of lastIds(run.members.content, before)) {
       if (budget.isSpent) break;
       cursor = id;

@@ -70,5 +70,5 @@ export interface BatchPage {
 export interface CancelledPage {
   readonly cancelled: number;
   /** The fields of the command that continues the work; null at the end. */
-  readonly next: { readonly run: number; readonly before: string | null } | null;
+  readonly next: { readonly run: number; readonly before: string } | null;
 }

@@ -12,8 +12,9 @@ export interface Reporter {
 
 export interface Run extends RunReference {
   readonly members: LedgerJob[];
-  /** True once the run has released or failed a held job, or was cancelled. */
+  /** True if a job has stopped waiting for the run since the last put by its name. */
   isDecided: boolean;
+  isCancelled?: boolean;
   /** The last group time at which a job or a command referred to the run. */
   usedAt: number;
 }
@@ -28,6 +29,8 @@ export interface LedgerJob {
   readonly steps: Map<string, string>;
   /** A `free` job is live, and waits for no batch. */
   state: 'held' | 'free' | 'dead' | 'gone';
+  /** True if the job was destroyed while it was held. */
+  wasHeld?: boolean;
   outcome: 'unfinished' | 'completed' | 'failed';
   result?: string | undefined;
   /** The end of the job's own delay, or of its lease. */
@@ -42,7 +45,11 @@ export interface LedgerJob {
 
 export const countOf = (run: Run, outcome: LedgerJob['outcome']): number =>
   run.members.filter((job) => job.outcome === outcome).length;
-export const hasEnded = (run: Run): boolean => run.isDecided && countOf(run, 'unfinished') === 0;
+export const hasEnded = (run: Run): boolean =>
+  run.isCancelled || (run.isDecided && countOf(run, 'unfinished') === 0);
+/** Returns true if `run` has members, and the job was put to wait for another run. */
+const missesMembers = (job: LedgerJob, run: Run | undefined): boolean =>
+  job.after !== run && run?.members.length !== 0;
 export const labelOf = ({ id, queue }: LedgerJob): string => `job ${formatJobId(id)} of ${queue}`;
 
 /**
@@ -89,7 +96,10 @@ export class BatchLedger {
         for (const job of this.where(({ queue }) => queue === step.name)) this.#cancel(job, 'drained');
         break;
       case 'deletequeue':
-        for (const job of this.where(({ queue }) => queue === step.name)) job.state = 'gone';
+        for (const job of this.where(({ queue }) => queue === step.name)) {
+          job.wasHeld ||= job.state === 'held';
+          job.state = 'gone';
+        }
         this.trimmedQueues.delete(step.name);
         break;
       case 'setlimits':
@@ -115,6 +125,7 @@ export class BatchLedger {
 
   remove(job: LedgerJob, how: 'completed' | 'cancelled' | 'drained' | 'destroyed' | 'deleted'): void {
     if (job.batch) this.#reporter.count(`${how} member`);
+    if ((job.state === 'held' || job.wasHeld) && job.after) job.after.isDecided = true;
     job.state = 'gone';
     job.outcome = how === 'completed' ? how : 'failed';
     this.jobs.delete(job.id);
@@ -136,14 +147,18 @@ export class BatchLedger {
       batch?.name !== put.batch?.name || batch !== run || (run !== undefined && hasEnded(run));
     const hasConflict = this.where(
       ({ queue, dedupKey }) => queue === put.name && dedupKey !== '' && put.dedupKeys.includes(dedupKey),
-    ).some((job) => isOtherRun(job) || job.after?.name !== put.after?.name);
+    ).some(
+      (job) =>
+        isOtherRun(job) || job.after?.name !== put.after?.name || missesMembers(job, this.#find(put.after)),
+    );
     if (!hasConflict && !this.#isInvalid(put))
       this.#reporter.fail('batches-are-counted', `a valid put to ${put.name} was refused`);
   }
 
   #join(reference: RunReference, isRepeated: boolean, newestRunOf: (name: string) => number): Run {
     const [{ name }, found] = [reference, this.#find(reference)];
-    if (found && (reference.run !== 0 || isRepeated || !hasEnded(found))) return found;
+    if (found && (reference.run !== 0 || isRepeated)) return found;
+    if (found && !hasEnded(found)) return Object.assign(found, { isDecided: false });
     const run = { name, run: newestRunOf(name), members: [], isDecided: false, usedAt: this.time };
     if (found) this.#reporter.count('reused batch name');
     if (run.run === found?.run) this.#reporter.fail('batches-are-counted', `an ended run of ${name} goes on`);
@@ -169,7 +184,11 @@ export class BatchLedger {
     for (const [place, { member: id, score }] of added.entries()) {
       const holder = this.jobs.get(id);
       const replaceable = { deadline, notBefore: this.time + put.delay, steps: new Map() };
-      if (holder && (batch || after) && (holder.batch !== batch || holder.after?.name !== after?.name))
+      if (
+        holder &&
+        (batch || after) &&
+        (holder.batch !== batch || holder.after?.name !== after?.name || missesMembers(holder, after))
+      )
         this.#reporter.fail(
           'batches-are-counted',
           `${labelOf(holder)} has absorbed a put with other batches`,
@@ -277,7 +296,8 @@ export class BatchLedger {
 
   #cancelRun(run: Run | undefined): void {
     if (run === undefined) return;
-    Object.assign(run, { isDecided: true, usedAt: this.time });
+    if (this.where(({ batch, after }) => batch === run || after === run).length === 0) this.runs.delete(run);
+    Object.assign(run, { isCancelled: true, usedAt: this.time });
     for (const job of this.where(
       ({ batch, after, state }) => batch === run || (after === run && state === 'held'),
     ))
