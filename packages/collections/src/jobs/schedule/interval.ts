@@ -58,6 +58,10 @@ export class IntervalCalendar implements Occurrences {
 
   continuing(pending: Occurrence | null | undefined, now: number): Occurrences {
     const hasStart = pending != null && pending[1] < 0;
+    // An interval that replaces a cron expression begins now, so the pending run has no past occurrence to move to.
+    const { everyMs, startAt } = this.#spec;
+    if (!hasStart && startAt === null && pending != null && pending[0] > now)
+      return new IntervalCalendar({ everyMs, startAt: now + everyMs });
     return new IntervalCalendar(
       this.#spec,
       /* mark: interval-keeps-start */ hasStart ? -1 - pending[1] : now,
