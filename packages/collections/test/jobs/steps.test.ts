@@ -115,16 +115,17 @@ it('a debounced put that replaces the job drops its steps', async () => {
 it.each(['giveBack', 'retry', 'the time limit'] as const)(
   '%s waits for a step whose sibling has failed',
   async (how) => {
-    const { effects } = await work(
+    const { effects, status } = await work(
       async (job, effect, worker) => {
         const failing = job.step('failing', () =>
           pause(worker, 200).then(() => Promise.reject(new Error('down'))),
         );
         const both = Promise.all([failing, job.step('slow', () => pause(worker, effect(500)))]);
-        await (how === 'the time limit' ? both : both.catch(() => job[how](10_000)));
+        await (how === 'the time limit' ? both : both.catch(() => void job[how](10_000)));
       },
       how === 'the time limit' ? { timeLimitMs: 100 } : {},
     );
     expect(effects).toEqual([500]);
+    expect(status?.state).not.toBe('completed');
   },
 );

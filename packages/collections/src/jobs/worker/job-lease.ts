@@ -209,12 +209,12 @@ export class JobLease {
   }
 
   /** Retries the job after `delayMs`, or moves it to the dead-letter queue if that was its last attempt. A refusal costs no attempt. */
-  fail(delayMs: number, failure: Failure, options: CallOptions): Promise<void> {
+  fail(delayMs: number, failure: Failure, options: CallOptions, ready?: Promise<void>): Promise<void> {
     const { refusal } = failure;
     this.failure ??= failure;
     if (refusal !== undefined && /* mark: refusal-is-free */ !this.isEnded) {
       const back = this.command('back', Math.max(delayMs, noteRefusal(this.at, refusal, this.#takenAt)));
-      return this.#settle(() => this.send(back, options));
+      return this.#settle(() => this.send(back, options), ready);
     }
     const isLast =
       /* mark: is-unrecoverable */ failure.isUnrecoverable || this.failures + 1 >= this.terms.attempts;
@@ -232,7 +232,7 @@ export class JobLease {
       : hasVersion5(this.at.client)
         ? { op: 'failjob', name: this.at.key, id, token, delay: delayMs, reason }
         : this.command('again', delayMs, reason);
-    return this.#settle(() => this.send(command, options));
+    return this.#settle(() => this.send(command, options), ready);
   }
 
   progress(value: unknown): Promise<void> {
@@ -243,8 +243,8 @@ export class JobLease {
   }
 
   /** Gives the job back without counting the attempt. */
-  giveBack(delayMs = 0): Promise<void> {
-    return this.#settle(() => this.send(this.command(/* mark: hands-back */ 'back', delayMs), {}));
+  giveBack(delayMs = 0, ready?: Promise<void>): Promise<void> {
+    return this.#settle(() => this.send(this.command(/* mark: hands-back */ 'back', delayMs), {}), ready);
   }
 
   async extend(options: CallOptions): Promise<void> {
@@ -276,9 +276,10 @@ export class JobLease {
     return { op: 'settle', name: this.at.key, id, token, how, delay, reason };
   }
 
-  #settle(send: () => Promise<void>): Promise<void> {
+  /** @param ready delays the command. The outcome is decided at once, so a later one cannot overtake it. */
+  #settle(send: () => Promise<void>, ready?: Promise<void>): Promise<void> {
     if (this.#refusal !== null) return Promise.reject(this.#refusal);
-    this.#end ??= this.#shutdown.track(send()).then(
+    this.#end ??= this.#shutdown.track(ready?.then(send) ?? send()).then(
       () => this.#settled(),
       (error) => {
         this.#end = null;

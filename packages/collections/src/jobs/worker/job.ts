@@ -195,8 +195,12 @@ export class Job<V> {
     const thrown = error ?? (typeof reason === 'string' ? undefined : reason);
     const failure = thrown === undefined ? statedFailure('') : failureOf(thrown);
     const stated = typeof reason === 'string' ? statedFailure(reason) : failure;
-    if (this.#steps?.hasThrown) await this.#steps.settled();
-    await this.#lease.fail(delay, { ...failure, reason: stated.reason }, callOf(call));
+    await this.#lease.fail(
+      delay,
+      { ...failure, reason: stated.reason },
+      callOf(call),
+      this.#steps?.settledAfterThrow(),
+    );
   }
 
   /** Extends the lease to `leaseMs` from now. @throws SmaltiError `REJECTED` if the lease is lost, or an error of the group. */
@@ -211,10 +215,9 @@ export class Job<V> {
   async giveBack(delayMs?: number): Promise<void> {
     // A program may use this method as a listener, which receives an error or an event.
     const given: unknown = delayMs;
-    // A step may call this method, and must not wait for itself. So the wait needs a sign that the caller is handling a failed step.
-    if (this.#steps?.hasThrown) await this.#steps.settled();
     await this.#lease.giveBack(
       given instanceof Error || 'target' in Object(given) ? 0 : this.#delayOf(delayMs),
+      this.#steps?.settledAfterThrow(),
     );
   }
 

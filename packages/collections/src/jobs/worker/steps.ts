@@ -21,8 +21,6 @@ const RECORD_RETRY_MS = 250;
 
 /** The steps of one attempt. The results of earlier attempts arrive with the job, and only the holder of its lease can add to them. */
 export class Steps {
-  /** True once a step has thrown. The handler may then end the attempt while parallel steps run. */
-  hasThrown = false;
   readonly #lease: JobLease;
   readonly #earlier: ReadonlyMap<string, string>;
   /** The names of the steps that are running or have finished in this attempt. */
@@ -30,6 +28,10 @@ export class Steps {
   readonly #ended = new Notifier();
   #recorded: number;
   #running = 0;
+  /** True if a step has thrown, and none has started since. */
+  #hasThrown = false;
+  /** True while the command that ends the attempt waits for the running steps. */
+  #isAwaited = false;
 
   constructor(lease: JobLease) {
     this.#lease = lease;
@@ -62,11 +64,19 @@ export class Steps {
   }
 
   /** Waits for the running steps, for one lease at most. A failure that ended the attempt before their records would repeat their effects. */
-  settled(): Promise<void> {
+  async settled(): Promise<void> {
     const lease = this.#lease;
-    const isOver = (): boolean => !this.isRunning || lease.isEnded || lease.isLost;
+    const isOver = (): boolean => !this.isRunning || lease.isLost;
+    if (lease.isEnded) return;
+    this.#isAwaited = true;
     lease.onDisposed(() => this.#ended.notify());
-    return this.#ended.until(lease.at.client.clock, isOver, lease.terms.leaseMs);
+    await this.#ended.until(lease.at.client.clock, isOver, lease.terms.leaseMs);
+    this.#isAwaited = false;
+  }
+
+  /** Returns the wait of `giveBack` or `retry`. A step may call those and must not wait for itself, so they wait only after a step has thrown. */
+  settledAfterThrow(): Promise<void> | undefined {
+    return this.#hasThrown && this.isRunning ? this.settled() : undefined;
   }
 
   /** Throws before the effect if its record is bound to fail, or if the attempt should stop. */
@@ -84,6 +94,7 @@ export class Steps {
 
   async #runAndRecord(step: string, effect: () => unknown): Promise<string> {
     this.#running++;
+    this.#hasThrown = false;
     try {
       let value: unknown;
       try {
@@ -91,7 +102,7 @@ export class Steps {
       } catch (error) {
         // The handler may try this step again.
         this.#used.delete(step);
-        this.hasThrown = true;
+        this.#hasThrown = true;
         throw error;
       }
       const result = await this.#record(step, value).catch((cause: SmaltiError) => {
@@ -115,7 +126,7 @@ export class Steps {
     // A step that has completed its job needs no record.
     while (!lease.isCompleted) {
       // A lease that has run out on the local clock is worth one try, because the group may still accept its token.
-      if (lease.isEnded) lease.checkHeld();
+      if (lease.isEnded && !this.#isAwaited) lease.checkHeld();
       try {
         await lease.send({ op: 'savestep', name: at.key, id: job.id, token: job.token, step, result }, {});
         break;
@@ -127,7 +138,7 @@ export class Steps {
           () => `a step waits until its result can be stored: ${(error as Error).message}`,
         );
         await firstOf(at.client.clock, RECORD_RETRY_MS, aborting(at.client.ended));
-        lease.checkHeld();
+        if (lease.isLost) lease.checkHeld();
       }
     }
     return result;
