@@ -237,13 +237,14 @@ describe('a name that is used again', () => {
 });
 
 scenario(
-  'cancel counts the held jobs that ticks remove, and removes a run without jobs',
-  async ({ parts, wholes, batch }) => {
-    await parts.put('part', { batch: 'b' });
+  'cancel counts the held jobs that ticks remove, and frees the results of a run without jobs',
+  async ({ parts, wholes, take, batch }) => {
+    await parts.putAll(['done', 'part'], { batch: 'b' });
+    await (await take()).done({ result: 1 });
     await wholes.putAll(Array(1_100).fill(''), { after: 'b' });
     expect([await batch.cancel(), await batch.status()]).toMatchObject([{ cancelled: 1_101 }, { failed: 1 }]);
     await batch.cancel();
-    expect(await batch.status()).toBeUndefined();
+    expect(await listOf(batch.members())).toMatchObject([{ resultDropped: true }, { state: 'cancelled' }]);
   },
 );
 

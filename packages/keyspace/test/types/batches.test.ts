@@ -130,13 +130,13 @@ it('the puts of a transaction share its work limit, and a refusal leaves no run'
 });
 
 it('a run drops the results beyond 64 MiB', () => {
-  const [bench, result] = [new Bench(), 'x'.repeat(2 ** 20)];
+  const [bench, result] = [new Bench(), 'x'.repeat(2 ** 20 - 100)];
   bench.apply(put('q', 65, { batch: named('b') }));
   const leases = Array.from({ length: 65 }, () => bench.take('q'));
   for (const lease of leases) bench.machine.apply({ op: 'finish', ...lease, result }, bench);
   const after = (place: number) =>
-    bench.read({ op: 'getbatch', batch: named('b'), after: leases[place]?.id ?? '', count: 9 }).members;
-  expect(after(62).map((member: { result: string }) => member.result.length)).toEqual([2 ** 20]);
+    bench.read({ op: 'getbatch', batch: named('b'), after: leases[place]?.id ?? '', count: 1 }).members;
+  expect(after(62).map((member: { result: string }) => member.result.length)).toEqual([result.length]);
   expect(after(63)).toEqual([{ id: leases[64]?.id, queue: 'q', state: 'completed' }]);
 });
 

@@ -215,6 +215,14 @@ export const BUGS: readonly Bug[] = [
     },
   }),
   ...foundBy(batches, /batches-are-counted:/, {
+    'cancelled-run-goes-on': {
+      what: 'A cancelled run takes in the next members of its name',
+      marks: { 'cancel-ends-run': '-1' },
+    },
+    'run-ends-between-puts': {
+      what: 'A put by name does not keep a decided run open',
+      marks: { 'put-reopens-run': 'void 0' },
+    },
     'run-expires-early': {
       what: 'A run is kept for a second instead of an hour',
       marks: { 'run-retention': '1_000' },

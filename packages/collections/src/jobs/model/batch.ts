@@ -50,7 +50,7 @@ export interface BatchMember<R = unknown> {
   readonly state: JobState;
   /** The value that the handler of a completed member has returned. The field is absent if `resultDropped` is set. */
   readonly result?: R;
-  /** Set if the result was too large or not JSON, or if memory or the run's space for results was full. */
+  /** Set if the result was too large or not JSON, or if memory or the run's space for results was full, or if `cancel` has freed it. */
   readonly resultDropped?: true;
   /** Why the member died, while it is in the dead-letter queue. */
   readonly reason?: string;
@@ -118,7 +118,7 @@ export class Batch<R = unknown> {
 
   /**
    * Cancels the jobs that wait for the batch, and its waiting and delayed members. A large batch takes many log entries, to each of which
-   * `timeoutMs` applies, and workers go on meanwhile. A run without live or dead jobs is removed with its results.
+   * `timeoutMs` applies, and workers go on meanwhile. A run without live or dead jobs drops its results.
    */
   async cancel(options: CancelOptions = {}): Promise<BatchCancelled> {
     const { running, call } = readCancelOptions(this.#at.where, options);

@@ -13,6 +13,7 @@ const NAMES_KEY = '#batches';
 /** This hash has the record of each run, oldest first. */
 export const RUNS_KEY = '#batch-runs';
 const MEMBERS_PREFIX = '#batch-members';
+const RESULTS_PREFIX = '#batch-results';
 const HELD_PREFIX = '#batch-held';
 
 /** A run is kept this long after the last job that refers to it. */
@@ -23,8 +24,8 @@ const MAX_RUN_RESULT_BYTES = 64 * 1024 * 1024;
 /** The count to which each state of a member belongs. The order is the stored format. */
 const COUNT_OF = {
   unfinished: 'unfinished',
+  returnedNothing: 'completed',
   completed: 'completed',
-  resultDropped: 'completed',
   dead: 'failed',
   cancelled: 'failed',
 } as const;
@@ -34,7 +35,6 @@ const MEMBER_STATES = Object.keys(COUNT_OF) as MemberState[];
 export interface Member {
   readonly state: MemberState;
   readonly queue: string;
-  readonly result: string;
 }
 
 export interface Hold {
@@ -59,7 +59,6 @@ function decodeRun(text: string) {
     failed: reader.number(),
     /** The number of live and dead jobs whose links name the run. */
     references: reader.number(),
-    resultBytes: reader.number(),
     phase: reader.number(),
     /** 1 while the held jobs of a cancelled run are being removed. */
     isCancelling: reader.number(),
@@ -76,6 +75,8 @@ type RunRecord = ReturnType<typeof decodeRun>;
 export class BatchRun {
   readonly id: number;
   readonly members: StoredPart;
+  /** The result of each `completed` member, unless it was dropped. */
+  readonly results: StoredPart;
   readonly #system: Database;
   readonly #field: string;
   readonly #runs: StoredPart;
@@ -87,6 +88,7 @@ export class BatchRun {
     this.#field = encodeExpiry(id);
     this.#runs = new StoredPart(system, RUNS_KEY, 'hash');
     this.members = new StoredPart(system, MEMBERS_PREFIX + this.#field, 'hash');
+    this.results = new StoredPart(system, RESULTS_PREFIX + this.#field, 'hash');
     this.#held = new StoredPart(system, HELD_PREFIX + this.#field, 'hash');
   }
 
@@ -117,7 +119,7 @@ export class BatchRun {
   /** True if the next member that is put by name starts a new run. */
   get hasEnded(): boolean {
     const { phase, unfinished } = this.record;
-    return phase === CANCELLED || (phase === DECIDED && unfinished === 0);
+    return /* mark: cancel-ends-run */ phase === CANCELLED || (phase === DECIDED && unfinished === 0);
   }
 
   get view(): BatchView {
@@ -132,7 +134,7 @@ export class BatchRun {
       failed,
       held: this.#held.size,
       hasEnded: this.hasEnded,
-      bytes: bytesOf(MEMBERS_PREFIX) + bytesOf(HELD_PREFIX),
+      bytes: bytesOf(MEMBERS_PREFIX) + bytesOf(RESULTS_PREFIX) + bytesOf(HELD_PREFIX),
     };
   }
 
@@ -146,11 +148,7 @@ export class BatchRun {
 
   member(id: string): Member {
     const reader = new PackedReader(this.members.text(id) ?? '');
-    return {
-      state: MEMBER_STATES[reader.number()] as MemberState,
-      queue: reader.text(),
-      result: reader.rest(),
-    };
+    return { state: MEMBER_STATES[reader.number()] as MemberState, queue: reader.text() };
   }
 
   /** Adds unfinished members, each of which refers to the run. */
@@ -166,11 +164,10 @@ export class BatchRun {
   /** @param references is added to the number of references. */
   moveMember(id: string, state: MemberState, references: 0 | -1, result = ''): void {
     const before = this.member(id);
+    this.members.set(id, packedText(MEMBER_STATES.indexOf(state), before.queue));
+    if (result !== '' && (this.results.content?.bytes ?? 0) + result.length <= MAX_RUN_RESULT_BYTES)
+      this.results.set(id, result);
     this.#update((record) => {
-      const fits = record.resultBytes + result.length <= MAX_RUN_RESULT_BYTES;
-      const head = packedText(MEMBER_STATES.indexOf(fits ? state : 'resultDropped'), before.queue);
-      this.members.set(id, fits ? head + result : head);
-      if (fits) record.resultBytes += result.length;
       record[COUNT_OF[before.state]]--;
       record[COUNT_OF[state]]++;
       record.references += references;
@@ -205,9 +202,10 @@ export class BatchRun {
     });
   }
 
-  /** From now on, the run cancels the jobs that it holds, until none is left. */
+  /** From now on, the run cancels the jobs that it holds, until none is left. A run without jobs drops its results. */
   cancel(): void {
     this.#update((record) => {
+      if (record.references === 0) this.results.clear();
       record.phase = CANCELLED;
       record.isCancelling = Number(this.#held.size > 0);
     });
@@ -217,6 +215,7 @@ export class BatchRun {
     const [names, { name }] = [namesOf(this.#system), this.record];
     if (names.text(name) === String(this.id)) names.delete(name);
     /* mark: removes-members */ this.members.clear();
+    this.results.clear();
     this.#runs.delete(this.#field);
     setAlarm(this.#system, this.#field, Number.POSITIVE_INFINITY, 'batch');
   }

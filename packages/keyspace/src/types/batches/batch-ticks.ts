@@ -64,5 +64,5 @@ function decide(queue: StoredQueue, run: BatchRun, hold: Hold, budget: MoveBudge
 
 /** The reason is part of the replicated state, so its wording must never change. */
 function failureReason(name: string, failed: number, total: number): string {
-  return `batch ${name} failed: ${failed} of ${total} members died or were cancelled. If all of those can be requeued, do that before requeuing this job; otherwise put it again with onBatchFailure: 'run'`;
+  return `batch ${name} failed: ${failed} of ${total} members died or were cancelled. If all of those can be requeued, do that before requeuing this job; otherwise put it again after the same run, with onBatchFailure: 'run'`;
 }

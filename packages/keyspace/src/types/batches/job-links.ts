@@ -43,7 +43,7 @@ export class JobLinks {
 
   /** @param result is null if the worker could not send it. */
   completed(id: string, result: string | null): void {
-    this.#unlink(id, () => (result === null ? 'resultDropped' : 'completed'), result ?? '');
+    this.#unlink(id, () => (result === '' ? 'returnedNothing' : 'completed'), result ?? '');
   }
 
   /** Reports that a live or dead job was removed without completing. */

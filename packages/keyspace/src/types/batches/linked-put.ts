@@ -94,7 +94,7 @@ function resolveLinks(system: Database, command: Addition & Links): Links | KvEr
     return error(
       `ERR no job was added: the dedupKey ${command.dedupKeys[conflict]} is held by a job with another batch or after, or of an earlier run; use keys that are unique to this run`,
     );
-  if (batch?.run === 0 && !isRepeated) joined?.reopen();
+  if (batch?.run === 0 && !isRepeated) /* mark: put-reopens-run */ joined?.reopen();
   return {
     batch: batch && { name: batch.name, run: (joined ?? BatchRun.start(system, batch.name)).id },
     after: after && awaited && { name: after.name, run: awaited.id },

@@ -14,13 +14,12 @@ import { putlinked, runReference } from './linked-put.ts';
 import type { BatchPage, CancelledPage, MemberView, RunReference } from './views.ts';
 
 const ABOVE_ALL_IDS = '\xff';
-const NOTHING_CANCELLED = json({ cancelled: 0, next: null } satisfies CancelledPage);
 
 const touchesBatch = ({ batch }: { readonly batch: RunReference }): Touches => [['batch', batch.name]];
 
 /**
  * Cancels a bounded number of a run's jobs: first those that it holds, and then the members whose ids are less than `before`, newest first.
- * A running member is cancelled only if `running` is set. A run without jobs is removed, which frees its results. The result is a `CancelledPage`.
+ * A running member is cancelled only if `running` is set. The result is a `CancelledPage`.
  */
 const cancelbatch = defineCommand({
   op: 'cancelbatch',
@@ -33,11 +32,7 @@ const cancelbatch = defineCommand({
   events: null,
   run({ system }, { batch, before, running }) {
     const run = BatchRun.find(system, batch);
-    if (run === null) return NOTHING_CANCELLED;
-    if (before === null && run.record.references === 0) {
-      run.remove();
-      return NOTHING_CANCELLED;
-    }
+    if (run === null) return json({ cancelled: 0, next: null } satisfies CancelledPage);
     const budget = new MoveBudget();
     // Ticks cancel held jobs too, so the first command counts them all.
     let [cancelled, cursor] = before === null ? [run.view.held, ABOVE_ALL_IDS] : [0, before];
@@ -82,9 +77,9 @@ const getbatch = defineQuery({
 });
 
 function viewOfMember(system: Database, run: BatchRun, id: string): MemberView {
-  const { state, queue, result } = run.member(id);
-  if (state === 'completed') return { id, queue, state, result };
-  if (state === 'resultDropped') return { id, queue, state: 'completed' };
+  const { state, queue } = run.member(id);
+  if (state === 'completed') return { id, queue, state, result: run.results.text(id) };
+  if (state === 'returnedNothing') return { id, queue, state: 'completed', result: '' };
   const view = findJob(new StoredQueue(system, queue), id)?.view;
   const shown = state === 'unfinished' ? (view?.state ?? 'cancelled') : state;
   return { id, queue, state: shown, reason: view?.reason, after: view?.after };

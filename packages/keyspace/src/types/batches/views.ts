@@ -53,7 +53,7 @@ export interface MemberView {
   /** A member whose queue was deleted is `cancelled`. A dead member stays `dead` when it is removed. */
   readonly state: JobState;
   /** The result as JSON, or empty for `undefined`. A completed member lacks this field if its result was dropped. */
-  readonly result?: string;
+  readonly result?: string | undefined;
   /** Why the member died, while it is in the dead-letter queue. */
   readonly reason?: string | undefined;
   /** The run for which the member is held. */

@@ -296,7 +296,8 @@ export class BatchLedger {
 
   #cancelRun(run: Run | undefined): void {
     if (run === undefined) return;
-    if (this.where(({ batch, after }) => batch === run || after === run).length === 0) this.runs.delete(run);
+    if (this.where(({ batch, after }) => batch === run || after === run).length === 0)
+      for (const member of run.members) member.result &&= undefined;
     Object.assign(run, { isCancelled: true, usedAt: this.time });
     for (const job of this.where(
       ({ batch, after, state }) => batch === run || (after === run && state === 'held'),
