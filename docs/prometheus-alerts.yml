@@ -1,4 +1,4 @@
-# Prometheus alerting rules for Smalti; see metrics.md. Add this file to `rule_files` in prometheus.yml.
+# Prometheus alerting rules for Smalti; see reference/metrics.md. Add this file to `rule_files` in prometheus.yml.
 # A cluster is the set of targets that share the labels `job` and, if they have one, `namespace`.
 groups:
   - name: smalti

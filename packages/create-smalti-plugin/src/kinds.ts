@@ -29,28 +29,28 @@ export const KINDS: Readonly<Record<PluginKind, KindFacts>> = {
     oldestCore: '0.1.1',
     needs: [],
     testsNeed: ['@smalti/compliance'],
-    guide: 'docs/storage.md',
+    guide: 'docs/toolkit/storage.md',
   },
   transport: {
     title: 'how messages travel between nodes',
     example: 'tcp',
     needs: [],
     testsNeed: ['@smalti/compliance', '@smalti/platform-node'],
-    guide: 'docs/transports.md',
+    guide: 'docs/toolkit/transports.md',
   },
   'state-sync': {
     title: 'how a node catches up',
     example: 'mirror',
     needs: ['@smalti/sync-kit'],
     testsNeed: ['@smalti/compliance'],
-    guide: 'docs/state-sync.md',
+    guide: 'docs/toolkit/state-sync.md',
   },
   'state-machine': {
     title: 'what the nodes agree on',
     example: 'word-counter',
     needs: [],
     testsNeed: ['@smalti/compliance'],
-    guide: 'docs/embedding.md',
+    guide: 'docs/toolkit/embedding.md',
   },
   discovery: {
     title: 'how nodes find each other',
@@ -58,7 +58,7 @@ export const KINDS: Readonly<Record<PluginKind, KindFacts>> = {
     oldestCore: '0.1.2',
     needs: [],
     testsNeed: ['@smalti/compliance'],
-    guide: 'docs/plugins.md',
+    guide: 'docs/toolkit/plugins.md',
   },
   'ticket-validator': {
     title: 'how the tickets of clients are verified',
@@ -66,7 +66,7 @@ export const KINDS: Readonly<Record<PluginKind, KindFacts>> = {
     oldestCore: '0.1.2',
     needs: [],
     testsNeed: ['@smalti/compliance'],
-    guide: 'docs/plugins.md',
+    guide: 'docs/toolkit/plugins.md',
   },
   archive: {
     title: 'where backups are stored',
@@ -74,7 +74,7 @@ export const KINDS: Readonly<Record<PluginKind, KindFacts>> = {
     oldestCore: '0.1.2',
     needs: [],
     testsNeed: ['@smalti/compliance'],
-    guide: 'docs/plugins.md',
+    guide: 'docs/toolkit/plugins.md',
   },
 };
 

@@ -1,4 +1,4 @@
-/** The `pnpm bench` command: see docs/benchmarks.md. */
+/** The `pnpm bench` command: see docs/reference/benchmarks.md. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { costTable, meterCosts } from './costs/meter.ts';
@@ -16,8 +16,8 @@ import { ROOT } from './systems/smalti.ts';
 
 const THIS: Build = { name: 'smalti', about: '', root: ROOT };
 const NAMES = allRows([THIS]).map(({ name }) => name);
-const PAGE = join(ROOT, 'docs/benchmarks.md');
-const CHART = join(ROOT, 'docs/benchmarks.svg');
+const PAGE = join(ROOT, 'docs/reference/benchmarks.md');
+const CHART = join(ROOT, 'docs/reference/benchmarks.svg');
 
 function print(text: string): void {
   process.stdout.write(`${text}\n`);

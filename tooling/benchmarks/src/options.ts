@@ -98,7 +98,7 @@ function build(rows: readonly string[], defaults: readonly string[]): Command {
     .option('--costs', 'instead of the rows, report the calls, bytes and CPU time of single commands')
     .option('--list', 'list all rows and their systems')
     .option('--tiny', 'a smoke test that takes seconds; its figures are meaningless')
-    .option('--write', 'at the end, replace all figures of docs/benchmarks.md and its chart')
+    .option('--write', 'at the end, replace all figures of docs/reference/benchmarks.md and its chart')
     .allowExcessArguments(false)
     .addHelpText(
       'after',

@@ -12,7 +12,7 @@ export interface Page {
 }
 
 export function pages(): readonly Page[] {
-  return globSync('docs/*.md', { cwd: repositoryRoot })
+  return globSync('docs/**/*.md', { cwd: repositoryRoot })
     .sort()
     .map((path) => {
       const text = readSource(path);

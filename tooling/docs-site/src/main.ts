@@ -36,7 +36,7 @@ function pagesInOrder(pattern: string, index: string, folder = ''): string[] {
 
 const guides = [
   ...pagesInOrder('docs/*.md', 'README.md'),
-  ...pagesInOrder('docs/*/*.md', 'docs/architecture.md', 'docs/'),
+  ...pagesInOrder('docs/*/*.md', 'docs/internals/architecture.md', 'docs/'),
 ];
 const documents = ['README.md', ...guides];
 const pictures = globSync('docs/**/*.{svg,png}', { cwd: repositoryRoot });

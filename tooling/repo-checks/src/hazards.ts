@@ -1,7 +1,7 @@
-/** Checks that docs/hazards.md and the names of the tests agree. */
+/** Checks that docs/internals/hazards.md and the names of the tests agree. */
 import type { SourceFile, Violation } from './repository.ts';
 
-/** A hazard listed in docs/hazards.md, and the line number of its table row. */
+/** A hazard listed in docs/internals/hazards.md, and the line number of its table row. */
 export interface NamedHazard {
   readonly id: string;
   readonly line: number;

@@ -6,8 +6,8 @@ import { PROMISES } from '../src/product/promises.ts';
 /** A table row of the page ends with the name of its check. */
 const CHECK = /\| `([^`]+)` \|$/gm;
 
-it('docs/guarantees.md and the simulation name the same checks', () => {
-  const page = readFileSync(join(import.meta.dirname, '../../../docs/guarantees.md'), 'utf8');
+it('docs/reference/guarantees.md and the simulation name the same checks', () => {
+  const page = readFileSync(join(import.meta.dirname, '../../../docs/reference/guarantees.md'), 'utf8');
   const named = new Set([...page.matchAll(CHECK)].map(([, name]) => name));
   expect([...named].sort()).toEqual(Object.keys(PROMISES).sort());
 });

@@ -131,7 +131,7 @@ export async function openNode(
   if (isFromComment) {
     platform.logger.warn(
       `this group was bootstrapped with a comment line in ${settings.keyFile} as its key. The comment is not accepted from peers, but ` +
-        'anyone who knew it could join: check the members and rotate the key, as docs/security.md describes. Keep the comment unchanged ' +
+        'anyone who knew it could join: check the members and rotate the key, as docs/operating/security.md describes. Keep the comment unchanged ' +
         `until this node is started with ${settingName(settings, 'group')} ${group}`,
     );
   }

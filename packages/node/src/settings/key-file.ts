@@ -94,7 +94,7 @@ function latin1Bytes(line: string): Uint8Array {
 
 function commentAsKey(keys: readonly string[]): string | null {
   if (!keys.some((key) => /^#.*\s/.test(key))) return null;
-  return 'the group key looks like a comment, and is used because there is no other line; rotate it as docs/security.md describes';
+  return 'the group key looks like a comment, and is used because there is no other line; rotate it as docs/operating/security.md describes';
 }
 
 /** Splits a key file into trimmed lines. */
@@ -124,7 +124,7 @@ function doubtOf(texts: readonly string[], encoding: TextEncoding): string | nul
   if (texts.some((text) => text.startsWith('-----BEGIN')))
     return (
       'the key file is in PEM format: each line counts as a key, and the first line is public knowledge. ' +
-      'Rotate to a random key, as docs/security.md describes'
+      'Rotate to a random key, as docs/operating/security.md describes'
     );
   const isPlain = texts.every((text) => /^[ -~]+$/.test(text));
   if (isPlain) return commentAsKey(texts);

@@ -22,7 +22,7 @@ describe('the metrics catalogue', () => {
     ['the dashboard', expressions.join('\n'), series],
     [
       'the manual',
-      readFileSync(join(import.meta.dirname, '../../../../docs/metrics.md'), 'utf8'),
+      readFileSync(join(import.meta.dirname, '../../../../docs/reference/metrics.md'), 'utf8'),
       [...names, ...series],
     ],
   ])('%s queries only metrics that exist', (_, text, known) => {

@@ -1,4 +1,4 @@
-/** Writes the figures of docs/benchmarks.md, which all come from one run. */
+/** Writes the figures of docs/reference/benchmarks.md, which all come from one run. */
 import { doubtsOf, type Result } from './result.ts';
 import { markdownTable } from './table.ts';
 

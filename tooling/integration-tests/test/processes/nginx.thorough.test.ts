@@ -49,7 +49,7 @@ async function connectionsOf(node: ClusterNode): Promise<number> {
 }
 
 it('the deployment guide shows the whole nginx configuration', () => {
-  expect(readFileSync(join(ROOT, 'docs/deployment.md'), 'utf8')).toContain(
+  expect(readFileSync(join(ROOT, 'docs/operating/deployment.md'), 'utf8')).toContain(
     `\`\`\`nginx\n${CONFIGURATION}\`\`\``,
   );
 });

@@ -73,7 +73,7 @@ function environmentOf({ provider, node }: Pick<Installation, 'provider' | 'node
 
 function buildTarball(): string {
   const env = environmentOf({ provider: 'npm@12', node: 24 });
-  const output = machine.must('npm', documentedArgs('docs/manual.md', 'pack'), env);
+  const output = machine.must('npm', documentedArgs('docs/start/manual.md', 'pack'), env);
   return output.split('\n').at(-1) ?? '';
 }
 

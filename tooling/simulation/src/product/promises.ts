@@ -1,4 +1,4 @@
-/** The promises that the whole-product simulation checks, by the name of their check. docs/guarantees.md lists each with its conditions. */
+/** The promises that the whole-product simulation checks, by the name of their check. docs/reference/guarantees.md lists each with its conditions. */
 export const PROMISES = {
   linearizable:
     'Reads and writes are linearizable, an acknowledged write is never lost, and a write is applied at most once.',

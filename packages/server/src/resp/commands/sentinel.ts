@@ -24,7 +24,7 @@ export const sentinelCommand: RespCommand = {
   group: 'server',
   summary: 'Directs a client to a working node.',
   differs:
-    'See [failover](redis.md#failover-with-sentinel-clients). `SLAVES` lists no node, and `REPLICAS` lists the others. Events use the configured names, and the last 32 that clients have asked for. `INFO` reports the mode `sentinel` to a connection that has sent `SENTINEL`, and otherwise only `AUTH`, `HELLO`, `PING`, `INFO`, `ROLE` and subscriptions.',
+    'See [failover](../guides/redis.md#failover-with-sentinel-clients). `SLAVES` lists no node, and `REPLICAS` lists the others. Events use the configured names, and the last 32 that clients have asked for. `INFO` reports the mode `sentinel` to a connection that has sent `SENTINEL`, and otherwise only `AUTH`, `HELLO`, `PING`, `INFO`, `ROLE` and subscriptions.',
   inTransaction: 'after',
   hasSubcommands: true,
   run: subcommands({
