@@ -50,7 +50,7 @@ export const KINDS: Readonly<Record<PluginKind, KindFacts>> = {
     example: 'word-counter',
     needs: [],
     testsNeed: ['@smalti/compliance'],
-    guide: 'docs/toolkit/embedding.md',
+    guide: 'docs/toolkit/hand-written-machines.md',
   },
   discovery: {
     title: 'how nodes find each other',
