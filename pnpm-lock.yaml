@@ -1728,6 +1728,9 @@ importers:
       '@smalti/server':
         specifier: workspace:^
         version: link:../../packages/server
+      '@smalti/simulation':
+        specifier: workspace:^
+        version: link:../simulation
       oxc-parser:
         specifier: 'catalog:'
         version: 0.159.0

@@ -4,6 +4,7 @@ import { eventsOf } from './tables/events.ts';
 import { httpRoutes } from './tables/http.ts';
 import { alerts, metrics } from './tables/metrics.ts';
 import { fieldsOf, optionsOf, settingNamesTable, wordsOf } from './tables/options.ts';
+import { promises } from './tables/promises.ts';
 
 const RAFT = 'packages/raft/src';
 const NODE = 'packages/node/src';
@@ -47,5 +48,6 @@ export const GENERATED: Readonly<Record<string, () => string>> = {
   'http-routes': httpRoutes,
   alerts,
   metrics,
+  promises,
   'redis-commands': redisCommands,
 };

@@ -12,7 +12,9 @@ it('documents show only commands and flags that exist', () => {
     wrongCommands(text, known).map((each) => `${path}: ${each}`),
   );
   expect(wrong).toEqual([]);
-  expect(readFileSync(join(repositoryRoot, 'docs/start/manual.md'), 'utf8')).toContain('\nnpx smalti start\n');
+  expect(readFileSync(join(repositoryRoot, 'docs/start/manual.md'), 'utf8')).toContain(
+    '\nnpx smalti start\n',
+  );
 });
 
 it('unknown commands and flags are found, also in continued lines', () => {

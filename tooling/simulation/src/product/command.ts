@@ -1,5 +1,5 @@
 import { commandOf, SEED_FLAGS, SWITCH, seedsOf, valuesOf, whole } from '../command/flags.ts';
-import { PROMISES } from './promises.ts';
+import { promiseText } from './promises.ts';
 import type { World } from './world.ts';
 
 const DEFAULT_SEEDS = 100;
@@ -47,7 +47,7 @@ function reportOf({ plan, timeline, violation, sim }: World, maxLines: number): 
   if (violation !== null) {
     lines.push(
       `seed ${seed} breaks ${violation.promise}: ${violation.text}`,
-      `the promise: ${PROMISES[violation.promise]}`,
+      `the promise: ${promiseText(violation.promise)}`,
       `to replay it: pnpm sim --product --seed ${seed}`,
     );
   }

@@ -1,81 +1,338 @@
-/** The promises that the whole-product simulation checks, by the name of their check. docs/reference/guarantees.md lists each with its conditions. */
+/** A promise is one row of docs/reference/guarantees.md. Its texts are Markdown, with links relative to that page. */
+interface ProductPromise {
+  /** The page lists the promise under this heading. */
+  readonly subject:
+    | 'Data'
+    | 'Availability'
+    | 'Locks'
+    | 'Jobs'
+    | 'Schedules'
+    | 'Full memory'
+    | 'Clients and tickets';
+  readonly text: string;
+  /** These conditions and limits apply besides those that the page states for every promise. */
+  readonly conditions: string;
+}
+
+/** The whole-product simulation checks these promises, each under the name of its check. Run `pnpm generate` after a change. */
 export const PROMISES = {
-  linearizable:
-    'Reads and writes are linearizable, an acknowledged write is never lost, and a write is applied at most once.',
-  'calls-keep-order':
-    'The calls of a process take effect in call order, and its weak reads and mirrors never go back in time.',
-  'calls-succeed':
-    'Without a fault, no call fails, even beside bursts, up to three processes that contend for a key, and graceful restarts.',
-  serializable: 'A transaction sees one state, and applies all of its writes or none.',
-  'one-lock-holder':
-    'A lock is not granted while as many holders as it has permits still pass `held.check()`.',
-  'fencing-tokens-increase': "Each holder's fencing token is greater than all before.",
-  'leases-last': 'A wrong wall clock does not shorten a lease.',
-  'locks-are-freed': 'A lock is freed when its holder releases it, or stops renewing it for its TTL.',
-  'leases-are-kept': 'Without a fault, no lock and no job loses its lease.',
-  'locks-are-fair': 'Waiters get a lock in order of arrival, and a dead waiter delays them only briefly.',
-  'jobs-run': 'An acknowledged job runs until it completes, and a refused one never runs.',
-  'one-job-holder': 'A job does not start while another handler of it still holds its lease.',
-  'jobs-complete-once': 'The writes of a transaction with `tx.done(job)` are applied at most once.',
-  'jobs-die-for-cause':
-    "Only a handler's own errors count as failures, and only a job that fails or kills its worker every time dies.",
-  'jobs-keep-limits': 'The keys of a queue keep their order and take turns, and no rate is exceeded.',
-  'jobs-keep-options':
-    'Priorities, deduplication and time limits hold, and results and events match the jobs.',
-  'postponing-is-free': '`giveBack(delayMs)` postpones a job for that long, without using an attempt.',
-  'timed-pauses-hold': 'No job starts during `pause({ forMs })`, and a shorter pause does not end it.',
-  'cancelled-jobs-stop':
-    'The signal of a running job that is cancelled aborts, and the job does not run again.',
-  'jobs-run-at-their-date':
-    'A job that is put while the clocks are right runs at its `runAt`, even if they were once wrong.',
-  'last-value-runs': 'A debounced job runs with the value of its last put.',
-  'refreshes-never-overlap': 'The next job of a `dedupKey` waits until the started one has ended.',
-  'transactions-name-jobs': "A transaction's `jobIds` are the ids of its jobs, in call order.",
-  'queue-concurrency-holds': 'At most `queueConcurrency` jobs of a queue hold a lease at a time.',
-  'keys-keep-their-rate': 'At most `limit` jobs of a key start within any window of `keyRateLimit`.',
-  'drains-empty-queues': '`drain()` removes all waiting and delayed jobs, and no running one.',
-  'destroyed-queues-are-gone': '`destroy()` removes all jobs of a queue, and ends their leases.',
-  'dead-jobs-are-trimmed': 'The dead jobs beyond the limits of `keepDead` are deleted.',
-  'jobs-keep-errors': 'A job has the errors of its earlier attempts. Only full memory leaves some out.',
-  'counts-are-true': 'A due job and a job whose lease has expired count as waiting, also if nobody writes.',
-  'held-jobs-wait': 'A held job starts only after its batch has had no unfinished member, and no failed one.',
-  'jobs-are-released-once': 'A held job is released at most once for each put or requeue.',
-  'held-jobs-move-on': 'A held job is released or dies, however its members end.',
-  'batches-are-counted': 'The counts and results of a batch match its members.',
-  'steps-are-kept': 'An attempt that starts after a step was recorded does not run it.',
-  'deadlines-hold': 'A job that has not started by its deadline dies.',
-  'refusals-cost-no-attempt': 'A refusal for lack of memory or of a quorum costs a job no attempt.',
-  'full-memory-drains': 'While memory is full, jobs whose transactions free memory still complete.',
-  'reserve-is-bounded': 'While memory is full, the state grows by no more than the reserve.',
-  'one-job-per-occurrence': 'Each occurrence of a schedule within its `graceMs` becomes exactly one job.',
-  'intervals-do-not-drift': 'The occurrences of an interval are whole intervals apart.',
-  'paused-schedules-put-no-jobs': 'An occurrence during the pause of a schedule never gets a job.',
-  'schedules-follow-clocks': 'A schedule runs on time once the clocks of the voters are right.',
-  'watches-miss-nothing':
-    'A watch yields every change in order, or `lagged` with the whole content, also when it is resumed.',
-  'topics-keep-order': 'A message arrives at most once, and the messages of one member arrive in order.',
-  'replicas-agree': 'All replicas hold the same state.',
-  'backups-restore':
-    'The archive receives every acknowledged write, and each listed point restores to the state at its index or time, in its own history.',
-  'durable-members-vote': 'A durable member outranks an ephemeral one for a vote.',
-  'majority-makes-progress':
-    'A connected majority of the voters commits writes, whatever happens to the other members.',
-  'members-recover': 'After the faults end, every member catches up, and every client is served.',
-  'clients-move-on':
-    'A client leaves a node that stops, is silent or has no leader, and dials a single address again.',
-  'clients-keep-trying':
-    'A client gives up only when the nodes have refused every attempt for the stated time.',
-  'tickets-expire': "At the expiry of a ticket, by the node's clock, the node ends the connection.",
-  'shares-hold': 'Ticket holders cannot take what members and clients with a password need.',
-  'close-ends': '`close()` ends, with or without a majority.',
-  'close-drains':
-    '`close()` waits for the work under locks and jobs until its timeout, and gives nothing back while that work runs.',
-  'nothing-is-left':
-    'Work that has ended leaves no memory reservation, lease, waiter or subscription behind.',
-  'no-unexpected-error': 'A fault causes only the documented errors of an outage, and stops no node.',
-} as const;
+  linearizable: {
+    subject: 'Data',
+    text: 'An acknowledged write is on the disks of a majority, and is never lost. A read on any node sees every write that was acknowledged before it began. A write is applied at most once, even if it is resent after a failover. An error reports whether the write may have been applied.',
+    conditions:
+      "`peek`, mirrors, reads with the consistency `weak` or `{ maxAgeMs }`, and Redis's `READONLY` may return stale data. [Lease reads](../toolkit/embedding.md#reads), which are off by default, need clocks that run at the same rate. `openSmalti` and `connectSmalti` resend safely by themselves. Redis and HTTP clients need a [client session](words.md#client-session) to resend a write whose [outcome](errors.md) is unknown.",
+  },
+  'calls-keep-order': {
+    subject: 'Data',
+    text: 'The calls of a process take effect in call order. Its weak reads and mirrors never go back in time.',
+    conditions: '',
+  },
+  serializable: {
+    subject: 'Data',
+    text: 'A [transaction](../guides/transactions.md) sees one state, and applies all of its writes or none.',
+    conditions: 'Its reads and writes go through `tx`. Its function can run several times.',
+  },
+  'replicas-agree': {
+    subject: 'Data',
+    text: 'All replicas hold the same state.',
+    conditions: 'A [custom state machine](../toolkit/machines.md) must be deterministic.',
+  },
+  'watches-miss-nothing': {
+    subject: 'Data',
+    text: 'A [watch](../guides/watches.md) yields every change in order, also when it is resumed.',
+    conditions:
+      "A watcher that falls behind gets the whole content instead. A vec's changes can be merged. Resume from a `position`.",
+  },
+  'topics-keep-order': {
+    subject: 'Data',
+    text: 'A [topic](../guides/topics.md) delivers a message at most once, and the messages of one member in order.',
+    conditions:
+      'Messages can be lost. When a client moves to another node, its messages can overtake each other.',
+  },
+  'backups-restore': {
+    subject: 'Data',
+    text: 'The [archive](../operating/archive.md) receives every acknowledged write, and each listed point restores to the state at its index or time, in its own history.',
+    conditions:
+      "The newest 10 seconds, plus one upload, may be missing. Store outages can leave gaps, which [can hide](../internals/archive.md#limits) a wrong clock or a copy's writes. Ambiguous times are refused.",
+  },
+  'majority-makes-progress': {
+    subject: 'Availability',
+    text: 'A connected majority of the voters commits writes, whatever happens to the other members.',
+    conditions:
+      'Writes wait during an election, usually for less than two seconds. A member whose own link to the leader is cut is offline, even if it reaches a majority. Without a majority, writes and linearizable reads fail; stale reads still work. One voter whose [memory is full](memory.md) makes the group refuse writes that need more.',
+  },
+  'members-recover': {
+    subject: 'Availability',
+    text: 'After the faults end, every member catches up, and every client is served.',
+    conditions: 'You restart crashed processes, and [replace](../operating/members.md) lost machines.',
+  },
+  'no-unexpected-error': {
+    subject: 'Availability',
+    text: 'A network fault, crash or pause causes only the documented [errors](errors.md) of an outage, and stops no other node.',
+    conditions: 'A node whose own disk fails can stop, and reports the reason.',
+  },
+  'calls-succeed': {
+    subject: 'Availability',
+    text: 'Without a fault, no call fails, even beside bursts and graceful restarts.',
+    conditions:
+      'A restart can fail a read with `OVERTAKEN`. Calls can time out behind a burst, behind a call that awaits an upgrade, or when many processes contend for one key.',
+  },
+  'durable-members-vote': {
+    subject: 'Availability',
+    text: 'A durable member gets a vote before an ephemeral one.',
+    conditions: 'The membership policy is the default one.',
+  },
+  'close-ends': {
+    subject: 'Availability',
+    text: '`close()` ends, with or without a majority.',
+    conditions:
+      'Without a majority it can take [about four seconds longer](../guides/shutdown.md) than its `timeoutMs`. A member that is ephemeral or hands over its vote can wait [up to a minute](../operating/members.md#scaling-down) more.',
+  },
+  'close-drains': {
+    subject: 'Availability',
+    text: '`close()` waits for the work under locks and jobs, and gives nothing back while that work runs.',
+    conditions: 'It waits for `timeoutMs` at most.',
+  },
+  'nothing-is-left': {
+    subject: 'Availability',
+    text: 'Ended work leaves no memory reservation, lease, waiter or subscription behind.',
+    conditions: 'Leases that a fault or a sync session leaves must expire.',
+  },
+  'one-lock-holder': {
+    subject: 'Locks',
+    text: 'A [lock](../guides/locks.md) is not granted while as many holders as it has permits still pass `held.check()`.',
+    conditions:
+      'All processes use the same `permits`, and their clocks run at about the same rate. A holder can be paused right after the check, so only [fencing](../guides/locks.md#fencing-tokens) protects a resource.',
+  },
+  'fencing-tokens-increase': {
+    subject: 'Locks',
+    text: "Each holder's fencing token is greater than all before.",
+    conditions:
+      "Fencing needs a lock with one permit. After a restore, the clocks must be correct, and the old cluster's [group time](words.md#group-time) must not have been ahead of them.",
+  },
+  'leases-last': {
+    subject: 'Locks',
+    text: 'A wrong wall clock does not shorten a lease.',
+    conditions:
+      'A holder relies on nine tenths of the TTL. Locks that Redis clients build from expiring keys can end early.',
+  },
+  'leases-are-kept': {
+    subject: 'Locks',
+    text: 'Without a fault, no lock or job loses its lease.',
+    conditions: '`close()` has not timed out.',
+  },
+  'locks-are-fair': {
+    subject: 'Locks',
+    text: 'Waiters get a lock in order of arrival, and a dead waiter delays them only briefly.',
+    conditions: 'A fault can change the order.',
+  },
+  'locks-are-freed': {
+    subject: 'Locks',
+    text: 'A lock is freed when its holder releases it, or stops renewing it for its TTL.',
+    conditions:
+      'Time during which the whole group is down does not count towards the TTL, except in a single process without ports.',
+  },
+  'jobs-run': {
+    subject: 'Jobs',
+    text: 'An acknowledged [job](../guides/jobs.md) runs until it completes, and a refused one never runs.',
+    conditions:
+      'A job can run more than once. It is dead once it has used up `attempts` or `maxLostLeases`, or after an `UnrecoverableError`. `cancel`, `drain` and `destroy` also end it.',
+  },
+  'one-job-holder': {
+    subject: 'Jobs',
+    text: 'A job has one lease at a time.',
+    conditions: 'A handler can outlive its lease.',
+  },
+  'jobs-complete-once': {
+    subject: 'Jobs',
+    text: 'The writes of a transaction with `tx.done(job)` are applied at most once.',
+    conditions: "The handler's other effects can repeat.",
+  },
+  'jobs-die-for-cause': {
+    subject: 'Jobs',
+    text: "Only a handler's own errors count as failures, and no job dies without a cause.",
+    conditions: 'Lost leases are counted separately.',
+  },
+  'transactions-name-jobs': {
+    subject: 'Jobs',
+    text: "A transaction's `jobIds` are the ids of its jobs, in call order.",
+    conditions: 'The transaction was applied.',
+  },
+  'jobs-keep-limits': {
+    subject: 'Jobs',
+    text: 'The jobs of a [key](../guides/jobs.md#order-and-rate-limits) keep their order, keys take turns, and `rateLimit` is not exceeded.',
+    conditions: 'Order needs a `keyConcurrency` of 1.',
+  },
+  'queue-concurrency-holds': {
+    subject: 'Jobs',
+    text: 'At most `queueConcurrency` jobs of a queue run at a time.',
+    conditions: 'The limit counts leases, and a handler can outlive its lease.',
+  },
+  'keys-keep-their-rate': {
+    subject: 'Jobs',
+    text: 'At most `limit` jobs of a key start within any window of `keyRateLimit`.',
+    conditions: "A changed rate applies from the key's next start.",
+  },
+  'jobs-keep-options': {
+    subject: 'Jobs',
+    text: 'Priorities, deduplication and time limits hold, and results and events match the jobs.',
+    conditions:
+      'A handler that ignores its `signal` cannot be stopped. Results and events are retained within limits.',
+  },
+  'last-value-runs': {
+    subject: 'Jobs',
+    text: 'A debounced job runs with the value of its last put.',
+    conditions: 'A put after the job has started leads to one more run.',
+  },
+  'refreshes-never-overlap': {
+    subject: 'Jobs',
+    text: 'The next job of a `dedupKey` waits until the started one has ended.',
+    conditions: 'The jobs have no `afterMs`.',
+  },
+  'jobs-run-at-their-date': {
+    subject: 'Jobs',
+    text: 'A job runs at its `runAt`, even if the clocks were once wrong.',
+    conditions: "The voters' clocks are right from just before the put, and do not jump ahead afterwards.",
+  },
+  'postponing-is-free': {
+    subject: 'Jobs',
+    text: '`giveBack(delayMs)` postpones a job for that long, without using an attempt.',
+    conditions: "Delays end early if the voters' clocks jump ahead.",
+  },
+  'timed-pauses-hold': {
+    subject: 'Jobs',
+    text: 'No job starts during `pause({ forMs })`, and a shorter pause does not end it.',
+    conditions: "`resume()` ends a pause, and a forward jump of the voters' clocks shortens it.",
+  },
+  'cancelled-jobs-stop': {
+    subject: 'Jobs',
+    text: 'The `signal` of a cancelled job aborts, and the job does not run again.',
+    conditions: 'Pass `{ running: true }` to `cancel`. If the handler still returns, the job has completed.',
+  },
+  'drains-empty-queues': {
+    subject: 'Jobs',
+    text: '`drain()` removes all waiting and delayed jobs, and no running one.',
+    conditions: 'It removes 1,000 jobs at a time, so it is not atomic.',
+  },
+  'destroyed-queues-are-gone': {
+    subject: 'Jobs',
+    text: '`destroy()` removes all jobs of a queue, and ends their leases.',
+    conditions: "A running job's `signal` aborts at its next renewal.",
+  },
+  'dead-jobs-are-trimmed': {
+    subject: 'Jobs',
+    text: 'The dead jobs beyond the limits of `keepDead` are deleted.',
+    conditions: 'Without `keepDead`, all are retained.',
+  },
+  'jobs-keep-errors': {
+    subject: 'Jobs',
+    text: 'A job has the errors of its earlier attempts.',
+    conditions: 'It keeps the last ten. Full memory can leave some out.',
+  },
+  'counts-are-true': {
+    subject: 'Jobs',
+    text: 'A due job, and a job whose lease has expired, count as waiting, even in an idle group.',
+    conditions: 'The counts can lag by 250 ms.',
+  },
+  'held-jobs-wait': {
+    subject: 'Jobs',
+    text: 'A held job starts only after its batch has had no unfinished member, and no failed one.',
+    conditions: "`onBatchFailure: 'run'` allows failed members.",
+  },
+  'jobs-are-released-once': {
+    subject: 'Jobs',
+    text: 'A held job is released at most once for each put or requeue.',
+    conditions: 'It can still have several attempts.',
+  },
+  'held-jobs-move-on': {
+    subject: 'Jobs',
+    text: 'A held job is released or dies, however its members end.',
+    conditions: 'Cycles of batches wait forever.',
+  },
+  'batches-are-counted': {
+    subject: 'Jobs',
+    text: 'The counts and results of a batch match its members.',
+    conditions: 'A run expires an hour after its last job. Results can be dropped.',
+  },
+  'steps-are-kept': {
+    subject: 'Jobs',
+    text: 'An attempt that starts after a step was recorded does not run it.',
+    conditions: 'A crash before the record repeats the step.',
+  },
+  'deadlines-hold': {
+    subject: 'Jobs',
+    text: 'A job that has not started by its deadline dies.',
+    conditions: 'A job starts when first taken. Requeuing clears the deadline.',
+  },
+  'one-job-per-occurrence': {
+    subject: 'Schedules',
+    text: 'Each occurrence of a [schedule](../guides/schedules.md) becomes exactly one job.',
+    conditions:
+      "It can be enqueued within `graceMs`, and `overlap` is `'queue'`. Occurrences may repeat if the voters' clocks are set back by more than three hours.",
+  },
+  'intervals-do-not-drift': {
+    subject: 'Schedules',
+    text: 'The occurrences of an [interval](../guides/schedules.md#intervals) are whole intervals apart.',
+    conditions: 'Its `everyMs` and `startAt` stay the same.',
+  },
+  'paused-schedules-put-no-jobs': {
+    subject: 'Schedules',
+    text: "An occurrence during a schedule's [pause](../guides/schedules.md#edit-and-pause) never gets a job.",
+    conditions: 'The clocks are not set back.',
+  },
+  'schedules-follow-clocks': {
+    subject: 'Schedules',
+    text: "A schedule runs on time once the voters' clocks are right.",
+    conditions:
+      'A schedule that has run ahead by up to three hours first pauses until the clocks pass its last run.',
+  },
+  'full-memory-drains': {
+    subject: 'Full memory',
+    text: 'While memory is full, jobs whose transactions free memory still complete.',
+    conditions:
+      'The handler writes only in a transaction with `tx.done(job)`. Unless its writes are [much smaller than the job](memory.md), the reserve must have room for them.',
+  },
+  'refusals-cost-no-attempt': {
+    subject: 'Full memory',
+    text: 'A refusal for lack of memory or of a quorum costs a job no attempt.',
+    conditions:
+      'The handler throws that error, or one that has it as a cause. An outage that outlasts the lease counts as a lost lease.',
+  },
+  'reserve-is-bounded': {
+    subject: 'Full memory',
+    text: 'While memory is full, the state grows by no more than the reserve allows.',
+    conditions:
+      'All kinds of writes together can add 1¾ times the reserve, plus what other nodes have in flight.',
+  },
+  'clients-move-on': {
+    subject: 'Clients and tickets',
+    text: 'A [client](../guides/client.md) leaves a node that stops, is silent or has no leader.',
+    conditions:
+      'One of its addresses leads to a working node. It dials a single address again, which may be a load balancer.',
+  },
+  'clients-keep-trying': {
+    subject: 'Clients and tickets',
+    text: 'A client gives up only when the nodes have refused every attempt.',
+    conditions: '[The time](../guides/client.md#when-a-client-gives-up) depends on the refusal.',
+  },
+  'tickets-expire': {
+    subject: 'Clients and tickets',
+    text: 'A node ends a connection when its [ticket](../guides/tickets.md) expires.',
+    conditions: "The node's own clock decides. A ticket cannot be revoked earlier.",
+  },
+  'shares-hold': {
+    subject: 'Clients and tickets',
+    text: 'Ticket holders cannot take what members and clients with a password need.',
+    conditions: '[Shares](../guides/tickets.md#shares) lists the resources and the exceptions.',
+  },
+} satisfies Record<string, ProductPromise>;
 
 export type PromiseName = keyof typeof PROMISES;
+
+/** Returns the text of a promise for a terminal, without the targets of its links. */
+export function promiseText(name: PromiseName): string {
+  return PROMISES[name].text.replaceAll(/\[([^\]]+)\]\([^)]+\)/g, '$1');
+}
 
 /** A broken promise. */
 export interface Violation {
