@@ -2,17 +2,16 @@
 import { checks } from './all.ts';
 import { readDocuments } from './docs.ts';
 import { checkLinks, targetsIn } from './links.ts';
-import { checkPageLength } from './page-length.ts';
+import { checkManualSize } from './manual-size.ts';
 import { format, readRepository, repositoryRoot } from './repository.ts';
 
 const repository = readRepository();
 const target = targetsIn(repositoryRoot);
+const documents = readDocuments(repositoryRoot);
 const violations = [
   ...Object.values(checks).flatMap((check) => check(repository)),
-  ...readDocuments(repositoryRoot).flatMap((document) => [
-    ...checkLinks(document, target),
-    ...checkPageLength(document),
-  ]),
+  ...documents.flatMap((document) => checkLinks(document, target)),
+  ...checkManualSize(documents),
 ];
 for (const violation of violations) console.error(format(violation));
 if (violations.length > 0) {

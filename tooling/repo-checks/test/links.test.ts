@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { readDocuments } from '../src/docs.ts';
 import { anchorsOf, checkLinks, targetsIn } from '../src/links.ts';
-import { format, repositoryRoot } from '../src/repository.ts';
+import { format, readRepository, repositoryRoot } from '../src/repository.ts';
 
 const texts: Readonly<Record<string, string>> = {
   'docs/other.md': '# Other\n\n## Two `words`\n',
@@ -32,4 +32,13 @@ describe('links in documents', () => {
     const text = '# One\n\n## `smalti node`, and [more](x.md)\n\n# One\n\n```sh\n# none\n```\n';
     expect([...anchorsOf(text)]).toEqual(['one', 'smalti-node-and-more', 'one-1']);
   });
+});
+
+it('the pages that the messages and comments of packages name exist', () => {
+  const target = targetsIn(repositoryRoot);
+  const named = readRepository()
+    .files.filter(({ path }) => path.includes('/src/'))
+    .flatMap(({ text }) => text.match(/\bdocs\/[\w./-]+\.md\b/g) ?? []);
+  expect(named).toContain('docs/operating/security.md');
+  expect(named.filter((path) => target.textAt(path) === null)).toEqual([]);
 });
