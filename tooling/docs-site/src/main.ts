@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { publishedPackages, readRepository, repositoryRoot } from '@smalti/repo-checks';
 import { Application } from 'typedoc';
 import { brokenLinks } from './broken-links.ts';
+import { INDEX, sectionsOf } from './sections.ts';
 import { type Places, sitePage } from './site-page.ts';
 
 const site = join(repositoryRoot, '.site');
@@ -24,21 +25,8 @@ const entries = new Map(
   ),
 );
 
-/**
- * Returns the pages that match `pattern`, in the order in which the page `index` links to them. The links in `index` omit the prefix
- * `folder`.
- */
-function pagesInOrder(pattern: string, index: string, folder = ''): string[] {
-  const text = readFileSync(join(repositoryRoot, index), 'utf8');
-  const position = (path: string): number => text.lastIndexOf(path.slice(folder.length));
-  return globSync(pattern, { cwd: repositoryRoot }).sort((a, b) => position(a) - position(b));
-}
-
-const guides = [
-  ...pagesInOrder('docs/*.md', 'README.md'),
-  ...pagesInOrder('docs/*/*.md', 'docs/internals/architecture.md', 'docs/'),
-];
-const documents = ['README.md', ...guides];
+const sections = sectionsOf(readFileSync(join(repositoryRoot, INDEX), 'utf8'));
+const documents = ['README.md', INDEX, ...sections.flatMap(({ children }) => children)];
 const pictures = globSync('docs/**/*.{svg,png}', { cwd: repositoryRoot });
 const places: Places = {
   packageIn(folder) {
@@ -53,6 +41,8 @@ for (const path of documents) {
   mkdirSync(dirname(join(pages, path)), { recursive: true });
   writeFileSync(join(pages, path), sitePage(path, readFileSync(join(repositoryRoot, path), 'utf8'), places));
 }
+for (const { path, text, children } of sections)
+  writeFileSync(join(pages, path), sitePage(path, text, places, children));
 for (const path of pictures) cpSync(join(repositoryRoot, path), join(pages, path));
 // Use separate compiler settings. With the packages' own settings, the reference generator would look for source files.
 const settings = {
@@ -64,7 +54,7 @@ writeFileSync(join(site, 'tsconfig.json'), JSON.stringify(settings));
 const app = await Application.bootstrap({
   name: 'Smalti',
   readme: join(pages, 'README.md'),
-  projectDocuments: guides.map((path) => join(pages, path)),
+  projectDocuments: [INDEX, ...sections.map(({ path }) => path)].map((path) => join(pages, path)),
   entryPoints: [...entries.keys()],
   tsconfig: join(site, 'tsconfig.json'),
   skipErrorChecking: true,

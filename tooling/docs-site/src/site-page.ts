@@ -13,8 +13,15 @@ const LINK = /(!?)\[((?:[^[\]]|\[[^\]]*\])*)\]\(([^()\s]+)\)/g;
 /**
  * Converts a document to a site page. Its heading becomes the title, and links to packages point to their reference. Links to anything
  * not on the site become plain text.
+ *
+ * @param children the pages that the navigation shows below this one.
  */
-export function sitePage(path: string, text: string, places: Places): string {
+export function sitePage(
+  path: string,
+  text: string,
+  places: Places,
+  children: readonly string[] = [],
+): string {
   const [, title = path] = /^# (.+)$/m.exec(text) ?? [];
   const relink = (all: string, picture: string, label: string, link: string): string => {
     if (picture !== '' || /^([a-z][a-z+.-]*:|#)/i.test(link)) return all;
@@ -29,5 +36,7 @@ export function sitePage(path: string, text: string, places: Places): string {
     .map((part, i) =>
       i % 2 === 0 ? part.replace(LINK, relink) : part.replace(/^( *```ts) (run|of \S+)$/m, '$1'),
     );
-  return `---\ntitle: ${JSON.stringify(title)}\n---\n\n${body.join('')}`;
+  const relative = children.map((child) => posix.relative(posix.dirname(path), child));
+  const nested = children.length === 0 ? '' : `children: ${JSON.stringify(relative)}\n`;
+  return `---\ntitle: ${JSON.stringify(title)}\n${nested}---\n\n${body.join('')}`;
 }

@@ -3,7 +3,7 @@ import { type Places, sitePage } from '../src/site-page.ts';
 
 const places: Places = {
   packageIn: (folder) => (folder === 'packages/core' ? '@smalti/core' : null),
-  isThere: (path) => path === 'docs/reference/words.md',
+  isThere: (path) => path === 'docs/words.md',
 };
 
 it('a document becomes a page whose links lead to other pages and to the reference', () => {
@@ -16,7 +16,7 @@ it('a document becomes a page whose links lead to other pages and to the referen
 [code](../x)
 \`\`\`
 `;
-  expect(sitePage('docs/start/manual.md', text, places)).toBe(`---
+  expect(sitePage('docs/manual.md', text, places)).toBe(`---
 title: "Manual"
 ---
 

@@ -56,3 +56,10 @@ describe('a link in a packed document', () => {
     expect(guide).toContain('[other](https://example.com/house/blob/HEAD/docs/other.md)');
   });
 });
+
+it('a package ships the guides of its README, with their reference pages', () => {
+  const documents = documentsOf('packages/client', () => false, linksOf(root, repository));
+  expect([...documents.keys()]).toEqual(
+    expect.arrayContaining(['docs/guides/client.md', 'docs/reference/client.md']),
+  );
+});

@@ -88,7 +88,7 @@ export const HTTP_ROUTES: readonly HttpRoute[] = [
     path: '/queues',
     needs: 'password',
     answer:
-      'A [page](../operating/dashboard.md#over-http) of the job queues, with their counts, workers, limits, totals and memory.',
+      'A [page](dashboard.md#over-http) of the job queues, with their counts, workers, limits, totals and memory.',
   },
   {
     method: 'GET',

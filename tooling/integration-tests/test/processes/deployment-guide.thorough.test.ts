@@ -31,7 +31,9 @@ afterAll(async () => {
 
 /** Returns the program under this heading of docs/operating/deployment.md. */
 function example(heading: string): string {
-  const [, section = ''] = readFileSync(join(ROOT, 'docs/operating/deployment.md'), 'utf8').split(`\n## ${heading}\n`);
+  const [, section = ''] = readFileSync(join(ROOT, 'docs/operating/deployment.md'), 'utf8').split(
+    `\n## ${heading}\n`,
+  );
   return /```js\n(.*?)```/s.exec(section)?.[1] ?? '';
 }
 

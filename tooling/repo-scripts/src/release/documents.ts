@@ -11,7 +11,7 @@ export interface Links {
 }
 
 /**
- * Returns the documents that ship with a package, by their paths in it: its README and the guides that the README links to.
+ * Returns the documents that ship with a package, by their paths in it: its README, the pages that it links to, and the reference pages of those. The index brings all pages.
  * Links are rewritten to point into the package, to other packages' pages, or to the repository. Any other link becomes plain
  * text.
  *
@@ -23,7 +23,12 @@ export function documentsOf(
   links: Links,
 ): ReadonlyMap<string, string> {
   const readme = `${folder}/README.md`;
-  const guides = targetsOf(links.read(readme) ?? '', folder).filter((path) => /^docs\/[^/]+\.md$/.test(path));
+  const linkedFrom = (page: string, pattern: RegExp): string[] =>
+    targetsOf(links.read(page) ?? '', posix.dirname(page)).filter((path) => pattern.test(path));
+  const guides = linkedFrom(readme, PAGE).flatMap((guide) => [
+    guide,
+    ...linkedFrom(guide, guide === 'docs/README.md' ? PAGE : REFERENCE_PAGE),
+  ]);
   const places = new Map([[readme, 'README.md'], ...guides.map((path) => [path, path] as const)]);
 
   const pictures = new Set<string>();
@@ -33,7 +38,7 @@ export function documentsOf(
     const relink = (all: string, label: string, link: string): string => {
       if (!isRelative(link) || link.startsWith('#')) return all;
       const [path = '', anchor = ''] = split(posix.join(posix.dirname(source), link));
-      if (/^docs\/[^/]+\.svg$/.test(path)) pictures.add(path);
+      if (/^docs\/.+\.svg$/.test(path)) pictures.add(path);
       const inside = pictures.has(path) ? path : (places.get(path) ?? insideOf(folder, path, shipped));
       if (inside !== null) {
         const relative = posix.relative(posix.dirname(place), inside);
@@ -50,6 +55,8 @@ export function documentsOf(
   return new Map([...packed, ...[...pictures].map((path) => [path, links.read(path) ?? ''] as const)]);
 }
 
+const PAGE = /^docs\/.+\.md$/;
+const REFERENCE_PAGE = /^docs\/reference\/.+\.md$/;
 const LINK = /\[((?:[^[\]]|\[[^\]]*\])*)\]\(([^()\s]+)\)/g;
 
 /** Returns the repository paths that a document links to. */

@@ -20,7 +20,7 @@ export const PROMISES = {
     subject: 'Data',
     text: 'An acknowledged write is on the disks of a majority, and is never lost. A read on any node sees every write that was acknowledged before it began. A write is applied at most once, even if it is resent after a failover. An error reports whether the write may have been applied.',
     conditions:
-      "`peek`, mirrors, reads with the consistency `weak` or `{ maxAgeMs }`, and Redis's `READONLY` may return stale data. [Lease reads](../toolkit/embedding.md#reads), which are off by default, need clocks that run at the same rate. `openSmalti` and `connectSmalti` resend safely by themselves. Redis and HTTP clients need a [client session](words.md#client-session) to resend a write whose [outcome](errors.md) is unknown.",
+      "`peek`, mirrors, reads with the consistency `weak` or `{ maxAgeMs }`, and Redis's `READONLY` may return stale data. [Lease reads](machines.md#lease-reads), which are off by default, need clocks that run at the same rate. `openSmalti` and `connectSmalti` resend safely by themselves. Redis and HTTP clients need a [client session](words.md#client-session) to resend a write whose [outcome](errors.md) is unknown.",
   },
   'calls-keep-order': {
     subject: 'Data',
@@ -51,7 +51,7 @@ export const PROMISES = {
   },
   'backups-restore': {
     subject: 'Data',
-    text: 'The [archive](../operating/archive.md) receives every acknowledged write, and each listed point restores to the state at its index or time, in its own history.',
+    text: 'The [archive](../operating/backup.md) receives every acknowledged write, and each listed point restores to the state at its index or time, in its own history.',
     conditions:
       "The newest 10 seconds, plus one upload, may be missing. Store outages can leave gaps, which [can hide](../internals/archive.md#limits) a wrong clock or a copy's writes. Ambiguous times are refused.",
   },
@@ -86,7 +86,7 @@ export const PROMISES = {
     subject: 'Availability',
     text: '`close()` ends, with or without a majority.',
     conditions:
-      'Without a majority it can take [about four seconds longer](../guides/shutdown.md) than its `timeoutMs`. A member that is ephemeral or hands over its vote can wait [up to a minute](../operating/members.md#scaling-down) more.',
+      'Without a majority it can take [about four seconds longer](../guides/shutdown.md) than its `timeoutMs`. A member that is ephemeral or hands over its vote can wait [up to a minute](members.md#scaling-down) more.',
   },
   'close-drains': {
     subject: 'Availability',
@@ -313,7 +313,7 @@ export const PROMISES = {
   'clients-keep-trying': {
     subject: 'Clients and tickets',
     text: 'A client gives up only when the nodes have refused every attempt.',
-    conditions: '[The time](../guides/client.md#when-a-client-gives-up) depends on the refusal.',
+    conditions: '[The time](client.md#when-a-client-gives-up) depends on the refusal.',
   },
   'tickets-expire': {
     subject: 'Clients and tickets',
@@ -323,7 +323,7 @@ export const PROMISES = {
   'shares-hold': {
     subject: 'Clients and tickets',
     text: 'Ticket holders cannot take what members and clients with a password need.',
-    conditions: '[Shares](../guides/tickets.md#shares) lists the resources and the exceptions.',
+    conditions: '[Shares](tickets.md#shares) lists the resources and the exceptions.',
   },
 } satisfies Record<string, ProductPromise>;
 

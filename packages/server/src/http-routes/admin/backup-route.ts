@@ -23,7 +23,7 @@ export const BACKUP_ROUTE: AdminRoute = {
   method: 'GET',
   path: '/admin/backup',
   answer:
-    'A [backup](../operating/backup.md#over-http) with everything that was acknowledged before the request. Without a majority it is an older one, with `smalti-stale: true` and `smalti-age-ms`.',
+    'A [backup](backups.md#over-http) with everything that was acknowledged before the request. Without a majority it is an older one, with `smalti-stale: true` and `smalti-age-ms`.',
   handle: sendBackup,
 };
 

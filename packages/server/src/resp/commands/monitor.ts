@@ -27,7 +27,7 @@ export const monitorCommands: readonly RespCommand[] = [
     name: 'monitor',
     arity: 1,
     summary: "Streams the commands of this node's clients.",
-    differs: 'See [inspecting a node](../guides/redis.md#inspecting-a-node).',
+    differs: 'See [inspecting a node](redis-compatibility.md#inspecting-a-node).',
     run({ connection, collect }) {
       if (collect !== undefined) return failure("ERR MONITOR isn't allowed for DENY BLOCKING client");
       connection.server.monitors.add(connection);
@@ -39,7 +39,7 @@ export const monitorCommands: readonly RespCommand[] = [
     name: 'slowlog',
     arity: -2,
     summary: 'Returns or clears the commands whose replies took long on this node.',
-    differs: 'See [inspecting a node](../guides/redis.md#inspecting-a-node).',
+    differs: 'See [inspecting a node](redis-compatibility.md#inspecting-a-node).',
     inTransaction: 'after',
     hasSubcommands: true,
     run: subcommands({

@@ -40,7 +40,7 @@ export function serverCommands(table: () => Table): readonly RespCommand[] {
       arity: -1,
       flags: ['loading', 'stale'],
       summary: 'Returns information and statistics about this node.',
-      differs: 'See [inspecting a node](../guides/redis.md#inspecting-a-node).',
+      differs: 'See [inspecting a node](redis-compatibility.md#inspecting-a-node).',
       inTransaction: 'after',
       run: (call) => verbatim(infoText(call.connection, call.words.slice(1)), call.connection.protocol),
     },

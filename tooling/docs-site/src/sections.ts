@@ -1,0 +1,20 @@
+export const INDEX = 'docs/README.md';
+
+/** A heading of the index, as a page of the site's navigation. All paths are relative to the repository root. */
+export interface Section {
+  readonly path: string;
+  readonly text: string;
+  /** The pages that the section lists, in its order. */
+  readonly children: readonly string[];
+}
+
+export function sectionsOf(index: string): Section[] {
+  return index
+    .split(/^## /m)
+    .slice(1)
+    .map((text) => ({
+      path: `docs/${text.slice(0, text.indexOf('\n')).toLowerCase()}.md`,
+      text: `# ${text}`,
+      children: [...text.matchAll(/\]\((\w[\w./-]*\.md)\)/g)].map(([, link]) => `docs/${link}`),
+    }));
+}
