@@ -34,9 +34,16 @@ export function sitePage(
     .replaceAll(/^<!-- .* -->\n+/gm, '')
     .split(/^( *```[\s\S]*?^ *```$)/m)
     .map((part, i) =>
-      i % 2 === 0 ? part.replace(LINK, relink) : part.replace(/^( *```ts) (run|of \S+)$/m, '$1'),
+      i % 2 === 0
+        ? withPlainHeadings(part).replace(LINK, relink)
+        : part.replace(/^( *```ts) (run|of \S+)$/m, '$1'),
     );
   const relative = children.map((child) => posix.relative(posix.dirname(path), child));
   const nested = children.length === 0 ? '' : `children: ${JSON.stringify(relative)}\n`;
   return `---\ntitle: ${JSON.stringify(title)}\n${nested}---\n\n${body.join('')}`;
+}
+
+/** The site's generator leaves inline code out of a heading's anchor, which would break the links to it. */
+function withPlainHeadings(prose: string): string {
+  return prose.replaceAll(/^#+ .*$/gm, (heading) => heading.replaceAll('`', ''));
 }

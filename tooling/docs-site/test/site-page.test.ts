@@ -28,3 +28,9 @@ title: "Manual"
 \`\`\`
 `);
 });
+
+it('a section names its pages, and a heading loses its inline code', () => {
+  expect(sitePage('docs/start.md', '# Start\n## On `close`', places, ['docs/start/manual.md'])).toBe(
+    '---\ntitle: "Start"\nchildren: ["start/manual.md"]\n---\n\n# Start\n## On close',
+  );
+});

@@ -63,3 +63,10 @@ it('a package ships the guides of its README, with their reference pages', () =>
     expect.arrayContaining(['docs/guides/client.md', 'docs/reference/client.md']),
   );
 });
+
+it('smalti ships all pages of the index, and the alert rules', () => {
+  const documents = documentsOf('packages/smalti', () => false, linksOf(root, repository));
+  expect([...documents.keys()]).toEqual(
+    expect.arrayContaining(['docs/toolkit/paging.md', 'docs/prometheus-alerts.yml']),
+  );
+});

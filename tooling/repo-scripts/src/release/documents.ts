@@ -31,15 +31,15 @@ export function documentsOf(
   ]);
   const places = new Map([[readme, 'README.md'], ...guides.map((path) => [path, path] as const)]);
 
-  const pictures = new Set<string>();
+  const attachments = new Set<string>();
   const packed = [...places].flatMap(([source, place]): [string, string][] => {
     const text = links.read(source);
     if (text === null) return [];
     const relink = (all: string, label: string, link: string): string => {
       if (!isRelative(link) || link.startsWith('#')) return all;
       const [path = '', anchor = ''] = split(posix.join(posix.dirname(source), link));
-      if (/^docs\/.+\.svg$/.test(path)) pictures.add(path);
-      const inside = pictures.has(path) ? path : (places.get(path) ?? insideOf(folder, path, shipped));
+      if (/^docs\/.+\.(svg|yml)$/.test(path)) attachments.add(path);
+      const inside = attachments.has(path) ? path : (places.get(path) ?? insideOf(folder, path, shipped));
       if (inside !== null) {
         const relative = posix.relative(posix.dirname(place), inside);
         return `[${label}](${relative}${anchor})`;
@@ -52,7 +52,7 @@ export function documentsOf(
     const shown = text.replace(/^```ts (run|of \S+)$/gm, '```ts');
     return [[place, outsideOfCode(shown, (prose) => prose.replace(LINK, relink))]];
   });
-  return new Map([...packed, ...[...pictures].map((path) => [path, links.read(path) ?? ''] as const)]);
+  return new Map([...packed, ...[...attachments].map((path) => [path, links.read(path) ?? ''] as const)]);
 }
 
 const PAGE = /^docs\/.+\.md$/;
