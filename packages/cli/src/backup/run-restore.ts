@@ -174,7 +174,7 @@ function checkKey(
   }
   if (keyFile !== '' && old.group === keyless)
     warn(
-      'the backup comes from a group that began without a key. For a program that has none, restore without --key-file and --listen',
+      'the backup comes from a group that began without a key. Ignore this if your nodes use a key now. For a program that has none, restore without --key-file and --listen',
     );
 }
 

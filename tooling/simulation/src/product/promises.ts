@@ -123,7 +123,7 @@ export const PROMISES = {
   },
   'locks-are-fair': {
     subject: 'Locks',
-    text: 'Waiters get a lock in order of arrival, and a dead waiter delays them only briefly.',
+    text: 'Waiters get a lock in order of arrival.',
     conditions: 'A fault can change the order.',
   },
   'locks-are-freed': {
@@ -150,7 +150,7 @@ export const PROMISES = {
   },
   'jobs-die-for-cause': {
     subject: 'Jobs',
-    text: "Only a handler's own errors count as failures, and no job dies without a cause.",
+    text: "Only a handler's own errors count as failures.",
     conditions: 'Lost leases are counted separately.',
   },
   'transactions-name-jobs': {
