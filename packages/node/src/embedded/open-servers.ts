@@ -99,6 +99,10 @@ class HeldService implements KvService {
     return this.#online.online;
   }
 
+  get onlineMs(): number {
+    return this.#online.onlineMs;
+  }
+
   get traffic(): KvTraffic | null {
     return this.servers?.traffic ?? null;
   }

@@ -151,6 +151,10 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     return this.#readiness.online;
   }
 
+  get onlineMs(): number {
+    return this.#readiness.onlineMs;
+  }
+
   get exposed(): string | null {
     return this.#servers?.exposed ?? null;
   }

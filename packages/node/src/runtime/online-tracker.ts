@@ -1,4 +1,5 @@
-import { SmaltiError } from '@smalti/core';
+import { type Clock, SmaltiError } from '@smalti/core';
+import { nodeClock } from '@smalti/platform-node';
 import type { Group } from '@smalti/raft';
 
 type Awaited = Pick<Group<never, never, never>, 'when'>;
@@ -7,15 +8,22 @@ type Awaited = Pick<Group<never, never, never>, 'when'>;
 export class OnlineTracker {
   /** Resolves with the `REMOVED` error when this node is removed from the group; otherwise it never resolves. */
   readonly removed: Promise<SmaltiError>;
+  readonly #clock: Clock;
   #online = false;
+  #onlineAt = 0;
 
   /** @param changed called after each change. */
-  constructor(group: Awaited, changed: (online: boolean) => void) {
+  constructor(group: Awaited, changed: (online: boolean) => void, clock: Clock = nodeClock) {
+    this.#clock = clock;
     this.removed = new Promise((resolve) => void this.#follow(group, changed, resolve));
   }
 
   get online(): boolean {
     return this.#online;
+  }
+
+  get onlineMs(): number {
+    return this.#online ? this.#clock.now() - this.#onlineAt : 0;
   }
 
   async #follow(
@@ -27,6 +35,7 @@ export class OnlineTracker {
       for (;;) {
         await group.when.online();
         this.#online = true;
+        this.#onlineAt = this.#clock.now();
         changed(true);
         await group.when.offline();
         this.#online = false;

@@ -29,6 +29,10 @@ export class Readiness {
     return this.#tracker?.online ?? false;
   }
 
+  get onlineMs(): number {
+    return this.#tracker?.onlineMs ?? 0;
+  }
+
   /** Resolves at `releaseCallers`, or after `OPENING_MS`. */
   waitForLog(): Promise<void> {
     return new Promise((resolve) => {
@@ -51,7 +55,7 @@ export class Readiness {
     const since = clock.now();
     this.aliveMs = () => clock.now() - since;
     this.releaseCallers();
-    this.#tracker = new OnlineTracker(group, changed);
+    this.#tracker = new OnlineTracker(group, changed, clock);
     return this.#tracker.removed;
   }
 }

@@ -63,6 +63,8 @@ export interface NodeService<Machine = AnyStateMachine> {
   readonly checkpoints: KvCheckpoints | null;
   /** True while this node is the leader or follows one, provided that it has applied the backlog of committed entries. */
   readonly online: boolean;
+  /** How long the node has been online without a break, in milliseconds. */
+  readonly onlineMs?: number;
   /**
    * The reason why this node counts as ready while offline: it is waiting for peers that may be started only once this node is ready.
    * Otherwise null.

@@ -5,13 +5,15 @@ import { FakeGroup, fakeService } from '../support/fake-group.ts';
 import { RawClient } from '../support/raw-client.ts';
 
 let group: FakeGroup;
+let service: ReturnType<typeof fakeService>;
 let server: RespServer;
 let port: number;
 let client: RawClient;
 
 beforeEach(async () => {
   group = new FakeGroup();
-  server = new RespServer(fakeService(group), silentLogger);
+  service = fakeService(group);
+  server = new RespServer(service, silentLogger);
   port = await server.listen('127.0.0.1:0');
   client = new RawClient(port);
 });
@@ -50,6 +52,14 @@ it('a transaction that watches a hash is executed unless the hash was written si
   expect(await other.ask('HSET none a 1\r\n', ':1\r\n')).toBe(':1\r\n');
   await ask('MULTI\r\nHGET h a\r\nEXEC\r\n', '+OK\r\n+QUEUED\r\n*-1\r\n');
   other.socket.destroy();
+});
+
+it('a new cluster asks for a retry, and not for an upgrade, while it activates its machine version', async () => {
+  group.machineVersion = { inForce: 1, newest: 3 };
+  Object.assign(service, { onlineMs: 100 });
+  expect(await answers('HSET h a 1')).toMatch(/^-LOADING HSET needs version 3 /);
+  Object.assign(service, { onlineMs: 5_000 });
+  expect(await answers('HSET h a 1')).toMatch(/^-ERR HSET needs version 3 /);
 });
 
 it('no collection command is sent before every node can read it', async () => {
