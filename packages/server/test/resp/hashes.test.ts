@@ -59,6 +59,7 @@ it('a new cluster asks for a retry, and not for an upgrade, while it activates i
   Object.assign(service, { onlineMs: 100 });
   expect(await answers('HSET h a 1')).toMatch(/^-LOADING HSET needs version 3 /);
   Object.assign(service, { onlineMs: 5_000 });
+  client = new RawClient(port);
   expect(await answers('HSET h a 1')).toMatch(/^-ERR HSET needs version 3 /);
 });
 
