@@ -765,8 +765,9 @@ export const BUGS: readonly Bug[] = [
     'given-back-job-keeps-lease': {
       what: 'A job that is given back keeps its lease',
       file: 'packages/collections/src/jobs/worker/job-lease.ts',
-      find: 'giveBack(delayMs = 0): Promise<void> {',
-      replace: 'giveBack(delayMs = 0): Promise<void> { return this.#settle(async () => {});',
+      find: 'giveBack(delayMs = 0, ready?: Promise<void>): Promise<void> {',
+      replace:
+        'giveBack(delayMs = 0, ready?: Promise<void>): Promise<void> { return this.#settle(async () => {});',
     },
   }),
   ...foundBy(forced(['job-features'], [], CLIENTS), /^nothing-is-left:/, {
