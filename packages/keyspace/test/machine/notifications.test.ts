@@ -64,6 +64,7 @@ it('every command that writes a key has events', () => {
       streams: [['k']],
       get: [],
       by: null,
+      batch: { name: 'k' },
     });
     return touched !== 'all' && touched.some(([right]) => right === 'write');
   };
