@@ -6,7 +6,7 @@ import {
 } from '@smalti/keyspace/wire';
 import { toText } from '../../calls/stored-text.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
-import { SINCE } from './needed-version.ts';
+import { SINCE } from '../model/needed-version.ts';
 import type { FiringPlan } from './plans.ts';
 import type { Spec } from './schedule-types.ts';
 

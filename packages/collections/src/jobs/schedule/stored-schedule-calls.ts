@@ -18,8 +18,8 @@ import type { StoredKey } from '../../keys/stored-key.ts';
 import type { Values } from '../../keys/values.ts';
 import { decodedValue } from '../model/job-info.ts';
 import { JOB_OPTIONS, jobExtrasOf, jobTermsOf, PRODUCER_OPTIONS } from '../model/job-options.ts';
+import { demandFeature, type Feature, hasFeature } from '../model/needed-version.ts';
 import type { PutDefaults, PutResult } from '../model/put.ts';
-import { demandFeature, type Feature, hasFeature } from './needed-version.ts';
 import { planStored } from './plans.ts';
 import { scheduleStateOf } from './schedule-state.ts';
 import type {

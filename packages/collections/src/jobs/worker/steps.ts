@@ -1,4 +1,4 @@
-import { SmaltiError } from '@smalti/core';
+import type { SmaltiError } from '@smalti/core';
 import {
   decodeJobNotes,
   decodeSteps,
@@ -13,10 +13,9 @@ import { warnOnce } from '../../calls/warnings.ts';
 import { aborting, firstOf, Notifier } from '../../waiting/deadline.ts';
 import { UnrecoverableError } from '../model/job-error.ts';
 import { storedJson } from '../model/job-info.ts';
+import { checkFeature } from '../model/needed-version.ts';
 import type { JobLease } from './job-lease.ts';
 
-/** The machine version that introduced steps. */
-const STEPS_SINCE = 6;
 const RECORD_RETRY_MS = 250;
 
 /** The steps of one attempt. The results of earlier attempts arrive with the job, and only the holder of its lease can add to them. */
@@ -87,9 +86,7 @@ export class Steps {
       throw new UnrecoverableError(
         `${where}: a job has at most ${MAX_STEPS} steps; split it into a batch of jobs`,
       );
-    if ((this.#lease.at.client.machineVersion?.() ?? STEPS_SINCE) >= STEPS_SINCE) return;
-    const text = `${where}: step needs version ${STEPS_SINCE} of the state machine: upgrade all members first; see machineVersion in the status`;
-    throw new SmaltiError('REJECTED', text, { outcome: 'not-applied' });
+    checkFeature(this.#lease.at, 'step');
   }
 
   async #runAndRecord(step: string, effect: () => unknown): Promise<string> {

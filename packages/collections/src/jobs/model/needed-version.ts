@@ -2,13 +2,14 @@ import { SmaltiError } from '@smalti/core';
 import type { CallOptions } from '../../calls/call-options.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 
-/** The machine version that introduced each feature of schedules. */
+/** The machine version that introduced each feature. */
 export const SINCE = {
   overlap: 5,
   'a stored schedule': 5,
   'running a schedule by hand': 5,
   'an interval schedule': 6,
   'pausing or resuming a schedule': 6,
+  step: 6,
 } as const;
 
 export type Feature = keyof typeof SINCE;
@@ -21,6 +22,11 @@ export function hasFeature({ client }: StoredKey, feature: Feature): boolean {
 export async function demandFeature(at: StoredKey, feature: Feature, options: CallOptions): Promise<void> {
   // This process may not know the active version yet.
   await at.nothing(options);
+  checkFeature(at, feature);
+}
+
+/** @throws SmaltiError `REJECTED` if the version that this process knows lacks the feature. */
+export function checkFeature(at: StoredKey, feature: Feature): void {
   if (hasFeature(at, feature)) return;
   const text = `${at.where}: ${feature} needs version ${SINCE[feature]} of the state machine: upgrade all members first; see machineVersion in the status`;
   throw new SmaltiError('REJECTED', text, { outcome: 'not-applied' });
