@@ -253,11 +253,20 @@ function maskAt(at: number, first: number, last: number): number {
 
 function* countOnes(value: string, first: number, last: number): Steps<Token> {
   let count = 0;
-  for (let at = first >>> 3; first <= last && at <= last >>> 3; at++) {
-    count += ONES_IN_BYTE[value.charCodeAt(at) & maskAt(at, first, last)] as number;
-    if (at % SCANNED_BYTES === 0) yield;
+  for (let from = first; from <= last; from += 8 * SCANNED_BYTES) {
+    count += onesIn(value, from, Math.min(last, from + 8 * SCANNED_BYTES - 1));
+    yield;
   }
   yield integerToken(count);
+}
+
+/** Counts the ones in an inclusive range of bits, which must not be empty. */
+function onesIn(value: string, first: number, last: number): number {
+  const [start, end] = [first >>> 3, last >>> 3];
+  let count = ONES_IN_BYTE[value.charCodeAt(start) & maskAt(start, first, last)] as number;
+  for (let at = start + 1; at < end; at++) count += ONES_IN_BYTE[value.charCodeAt(at)] as number;
+  if (end > start) count += ONES_IN_BYTE[value.charCodeAt(end) & maskAt(end, first, last)] as number;
+  return count;
 }
 
 function* findBit(value: string, first: number, last: number, bit: boolean, otherwise: number): Steps<Token> {

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type KvCommand, KvMachine, kvCommands, needsMemory } from '../../../src/index.ts';
+import { integerToken } from '../../../src/operation/reads/nested.ts';
 
 const KEYS = ['a', 'b', 'c'] as const;
 const key = fc.constantFrom(...KEYS);
@@ -134,4 +135,19 @@ describe('keys of any type', () => {
     }
     expect(found).toEqual(members);
   });
+});
+
+it('counts the ones in any range of bits, also across time slices', () => {
+  const bytes = fc.uint8Array({ minLength: 400, maxLength: 400 });
+  const length = fc.oneof(fc.nat(3_200), fc.constantFrom(0, 1, 8, 1_023, 1_024, 1_025));
+  const property = fc.property(bytes, fc.integer({ min: 1, max: 3_199 }), length, (value, from, count) => {
+    const machine = new KvMachine();
+    const text = Buffer.from(value).toString('latin1');
+    machine.apply(toCommand({ does: 'set', key: 'a', at: 0, value: text }), { time: 0 });
+    const bits = Array.from(value, (byte) => byte.toString(2).padStart(8, '0')).join('');
+    const ones = bits.slice(from, from + count).replaceAll('0', '').length;
+    const found = machine.query({ op: 'bitcount', key: 'a', from, to: from + count - 1, unit: 'bit' });
+    expect(found).toEqual({ kind: 'values', values: [integerToken(ones)] });
+  });
+  fc.assert(property, { seed: 1, numRuns: 200 });
 });
