@@ -23,6 +23,8 @@ export interface LedgerJob {
   readonly id: string;
   readonly queue: string;
   readonly dedupKey: string;
+  /** The job holds its key at least until this group time. Infinity ends with its first attempt or its death. */
+  holdsKeyUntil: number;
   readonly batch: Run | undefined;
   readonly after: Run | undefined;
   readonly runsAnyway: boolean;
@@ -119,6 +121,7 @@ export class BatchLedger {
   }
 
   kill(job: LedgerJob): void {
+    if (job.holdsKeyUntil === Infinity) job.holdsKeyUntil = 0;
     this.release(job);
     Object.assign(job, { state: 'dead', outcome: 'failed', deadline: null, token: null });
   }
@@ -143,11 +146,17 @@ export class BatchLedger {
 
   #refused(put: Step<'putlinked'>): void {
     const run = this.#find(put.batch);
+    const keyed = this.where(
+      ({ queue, dedupKey, state }) =>
+        queue === put.name && state !== 'gone' && dedupKey !== '' && put.dedupKeys.includes(dedupKey),
+    );
+    const isRepeated = put.payloads.every((_, place) =>
+      keyed.some((job) => job.dedupKey === put.dedupKeys[place] && this.time < job.holdsKeyUntil),
+    );
+    const startsRun = run !== undefined && hasEnded(run) && put.batch?.run === 0 && !isRepeated;
     const isOtherRun = ({ batch }: LedgerJob) =>
-      batch?.name !== put.batch?.name || batch !== run || (run !== undefined && hasEnded(run));
-    const hasConflict = this.where(
-      ({ queue, dedupKey }) => queue === put.name && dedupKey !== '' && put.dedupKeys.includes(dedupKey),
-    ).some(
+      batch?.name !== put.batch?.name || batch !== run || startsRun;
+    const hasConflict = keyed.some(
       (job) =>
         isOtherRun(job) || job.after?.name !== put.after?.name || missesMembers(job, this.#find(put.after)),
     );
@@ -204,6 +213,7 @@ export class BatchLedger {
         id,
         queue: put.name,
         dedupKey: put.dedupKeys[place] ?? '',
+        holdsKeyUntil: this.time + (put.dedupMs ?? Infinity),
         batch,
         after,
         runsAnyway: linked?.runsAnyway === true,
@@ -249,6 +259,7 @@ export class BatchLedger {
           `${labelOf(job)} starts with the steps [${found}], not [${recorded}]`,
         );
       if (recorded !== '') reporter.count('attempt with recorded steps');
+      if (job.holdsKeyUntil === Infinity) job.holdsKeyUntil = 0;
       Object.assign(job, { token, deadline: null, notBefore: this.time + terms.leaseMs });
     }
   }
