@@ -70,3 +70,8 @@ it('smalti ships all pages of the index, and the alert rules', () => {
     expect.arrayContaining(['docs/toolkit/paging.md', 'docs/prometheus-alerts.yml']),
   );
 });
+
+it('leaves out the screenshots, which do not ship', () => {
+  const documents = documentsOf('packages/smalti', () => false, linksOf(root, repository));
+  expect(documents.get('docs/operating/dashboard.md')).not.toMatch(/^!/m);
+});

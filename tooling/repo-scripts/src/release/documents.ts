@@ -48,8 +48,8 @@ export function documentsOf(
       if (other !== null) return `[${label}](https://www.npmjs.com/package/${other})`;
       return links.web === null ? label : `[${label}](${links.web}${path}${anchor})`;
     };
-    // Remove the markers that say how an example is tested.
-    const shown = text.replace(/^```ts (run|of \S+)$/gm, '```ts');
+    // Remove the markers that say how an example is tested, and the screenshots, which do not ship.
+    const shown = text.replace(/^```ts (run|of \S+)$/gm, '```ts').replace(/^!\[.*\]\(\S+\.png\)\n+/gm, '');
     return [[place, outsideOfCode(shown, (prose) => prose.replace(LINK, relink))]];
   });
   return new Map([...packed, ...[...attachments].map((path) => [path, links.read(path) ?? ''] as const)]);
