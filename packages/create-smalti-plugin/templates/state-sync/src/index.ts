@@ -203,7 +203,7 @@ async function answerOf(peer: PeerId, nonce: number, cx: SessionContext): Promis
 /** Catches up from one peer at a time. */
 export function mirror(): StateSync<AnyStateMachine, MirrorMessage> {
   return {
-    descriptor: { name: 'mirror', version: '1.0.0', contract: 'state-sync', contractVersion: 1 },
+    descriptor: { name: 'mirror', version: '0.1.0', contract: 'state-sync', contractVersion: 1 },
     name: 'mirror',
     wireVersions: { min: 1, max: 1 },
     signature: 'example.com/mirror/1',
