@@ -86,7 +86,7 @@ export const PROMISES = {
     subject: 'Availability',
     text: '`close()` ends, with or without a majority.',
     conditions:
-      'Without a majority it can take [about four seconds longer](../guides/shutdown.md) than its `timeoutMs`. A member that is ephemeral or hands over its vote can wait [up to a minute](members.md#scaling-down) more.',
+      'Without a majority it can take [about four seconds longer](opening.md#how-long-close-takes) than its `timeoutMs`. A member that is ephemeral or hands over its vote can wait [up to a minute](members.md#scaling-down) more.',
   },
   'close-drains': {
     subject: 'Availability',
