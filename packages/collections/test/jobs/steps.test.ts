@@ -129,3 +129,16 @@ it.each(['giveBack', 'retry', 'the time limit'] as const)(
     expect(status?.state).not.toBe('completed');
   },
 );
+
+it('retry also waits if further steps have started since the failure', async () => {
+  const { effects, status } = await work(async (job, effect, worker) => {
+    const failing = job.step('failing', () => JSON.parse('broken'));
+    try {
+      await Promise.all([failing, job.step('slow', () => pause(worker, effect(500)))]);
+    } catch {
+      await job.step('report', () => effect('reported'));
+      await job.retry(1_000);
+    }
+  });
+  expect([effects, status?.state]).toEqual([[500, 'reported'], 'dead']);
+});
