@@ -50,18 +50,19 @@ export function formatInterval({ everyMs, startAt }: IntervalSpec): string {
 export class IntervalCalendar implements Occurrences {
   readonly #spec: IntervalSpec;
   readonly #start: number;
+  readonly #earliest: number;
 
-  constructor(spec: IntervalSpec, defaultStart = 0) {
+  constructor(spec: IntervalSpec, defaultStart = 0, earliest = 0) {
     this.#spec = spec;
     this.#start = spec.startAt ?? defaultStart;
+    this.#earliest = spec.startAt ?? earliest;
   }
 
   continuing(pending: Occurrence | null | undefined, now: number): Occurrences {
     const hasStart = pending != null && pending[1] < 0;
     // An interval that replaces a cron expression begins now, so the pending run has no past occurrence to move to.
-    const { everyMs, startAt } = this.#spec;
-    if (!hasStart && startAt === null && pending != null && pending[0] > now)
-      return new IntervalCalendar({ everyMs, startAt: now + everyMs });
+    if (!hasStart && pending != null && pending[0] > now)
+      return new IntervalCalendar(this.#spec, now, now + this.#spec.everyMs);
     return new IntervalCalendar(
       this.#spec,
       /* mark: interval-keeps-start */ hasStart ? -1 - pending[1] : now,
@@ -74,9 +75,9 @@ export class IntervalCalendar implements Occurrences {
 
   /** Without `startAt`, there are also occurrences before the start, so that clocks which are set back do not stall the schedule. */
   next(after: number): Occurrence {
-    const { everyMs, startAt } = this.#spec;
+    const { everyMs } = this.#spec;
     return this.adopt(
-      Math.max(/* mark: interval-rounds-down */ this.#roundDown(after) + everyMs, startAt ?? 0),
+      Math.max(/* mark: interval-rounds-down */ this.#roundDown(after) + everyMs, this.#earliest),
     );
   }
 

@@ -39,14 +39,18 @@ describe('a declared interval', () => {
     expect(group.runs).toEqual(offsets.map((offset) => expect.closeTo(first + offset, 6)));
   });
 
-  it('first runs one interval after it has replaced a more frequent cron expression', async () => {
+  it('counts from the time at which it has replaced a more frequent cron expression', async () => {
     const [group, stop] = [new Group(), new AbortController()];
     group.start('*/2 * * * *', { signal: stop.signal });
     await group.until(2.1);
     stop.abort();
-    group.start({ everyMs: 10 * MINUTE_MS });
+    const change = new AbortController();
+    group.start({ everyMs: 10 * MINUTE_MS }, { signal: change.signal });
     await group.until(14);
-    expect(group.runs.map(Math.floor)).toEqual([2, 12]);
+    change.abort();
+    group.start({ everyMs: 15 * MINUTE_MS });
+    await group.until(18);
+    expect(group.runs.map(Math.floor)).toEqual([2, 12, 17]);
   });
 
   it('continues when the clocks are set back to before its default start', async () => {
