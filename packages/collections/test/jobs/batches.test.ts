@@ -195,6 +195,28 @@ describe('a batch', () => {
     },
   );
 
+  for (const order of ['before', 'after'])
+    scenario(
+      `stays cancelled if a repeated transaction puts the held job ${order} the members`,
+      async ({ smalti, parts, wholes, take, batch }) => {
+        const produce = (...members: string[]) =>
+          smalti.transaction((tx) => {
+            if (order === 'before') tx.on(wholes).put('whole', { after: 'b' });
+            for (const dedupKey of members)
+              tx.on(parts).put('part', { batch: 'b', dedupKey, dedupUntil: { afterMs: 60_000 } });
+            if (order === 'after') tx.on(wholes).put('whole', { after: 'b' });
+          });
+        await produce('x', 'y');
+        await batch.cancel();
+        await produce('x', 'y');
+        expect(await take(wholes)).toBeUndefined();
+        expect(await batch.status()).toMatchObject({ total: 2, failed: 2, held: 0 });
+
+        await produce('x', 'new');
+        expect(await batch.status()).toMatchObject({ total: 1, failed: 0, held: 1 });
+      },
+    );
+
   scenario('is not found by the run of another name', async ({ smalti, parts, batch }) => {
     await parts.put('part', { batch: 'b' });
     const foreign = smalti.batch('mine', { run: (await batch.status())?.run });

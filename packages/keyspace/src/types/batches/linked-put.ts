@@ -26,6 +26,7 @@ export const runReference = record({ name: text, run: position });
  * Like `enqueue`, with these additions:
  *
  * - The jobs become members of `batch`. The put starts a run if it names none, and the newest has ended. It does so without payloads too.
+ *   It starts none if it has only duplicates, or no payloads and only `dedupKeys` that are held.
  * - The jobs are held until `after` has no unfinished member.
  * - A job dies unless it is taken within `startWithin` milliseconds, and before the calendar time `startBy`.
  */
@@ -37,7 +38,9 @@ export const putlinked = defineCommand({
   grows: true,
   copiedBytes: ({ name, batch, after, trace, payloads }) =>
     ([name, trace, ...namesOf(batch, after)].join('').length + LINKED_JOB_BYTES) * (payloads.length + 1),
-  cost: (_, { payloads }) => ({ work: (payloads.length + 1) * LINKED_JOB_WORK }),
+  cost: (_, { payloads, dedupKeys }) => ({
+    work: Math.max((payloads.length + 1) * LINKED_JOB_WORK, dedupKeys.length),
+  }),
   batches: false,
   fields: {
     ...enqueueFields,
@@ -65,7 +68,7 @@ function namesOf(...references: readonly (RunReference | null)[]): string[] {
 
 /** Returns the runs to which the put's jobs will refer. It starts a run only after all checks, because a refused put must change nothing. */
 function resolveLinks(system: Database, command: Addition & Links): Links | KvError {
-  const { batch, after, runsAnyway } = command;
+  const { batch, after, runsAnyway, payloads, dedupKeys } = command;
   if (namesOf(batch, after).some(({ length }) => length === 0 || length > MAX_BATCH_NAME_BYTES))
     return BAD_NAME;
   if (batch?.name === after?.name) return OWN_BATCH;
@@ -75,11 +78,13 @@ function resolveLinks(system: Database, command: Addition & Links): Links | KvEr
   if (batch !== null && batch.run !== 0 && found === null) return notFound(batch);
 
   const queue = new StoredQueue(system, command.name);
-  const holders = command.payloads.map((_, place) => queue.dedup.holderOf(command.dedupKeys[place] ?? ''));
+  const holders = (payloads.length > 0 ? payloads : dedupKeys).map((_, place) =>
+    queue.dedup.holderOf(dedupKeys[place] ?? ''),
+  );
   // A producer that repeats its puts after the run has ended must not leave an empty run for its held job.
   const isRepeated = holders.length > 0 && !holders.includes(undefined);
   const joined = batch?.run === 0 && found?.hasEnded && !isRepeated ? null : found;
-  const conflict = holders.findIndex((id) => {
+  const conflict = holders.slice(0, payloads.length).findIndex((id) => {
     if (id === undefined || !queue.has(id)) return false;
     const links = queue.links.of(id);
     return (
@@ -92,7 +97,7 @@ function resolveLinks(system: Database, command: Addition & Links): Links | KvEr
   });
   if (conflict >= 0)
     return error(
-      `ERR no job was added: the dedupKey ${command.dedupKeys[conflict]} is held by a job with another batch or after, or of an earlier run; use keys that are unique to this run`,
+      `ERR no job was added: the dedupKey ${dedupKeys[conflict]} is held by a job with another batch or after, or of an earlier run; use keys that are unique to this run`,
     );
   if (batch?.run === 0 && !isRepeated) /* mark: put-reopens-run */ joined?.reopen();
   return {
