@@ -19,6 +19,7 @@ const CLOCK_ERRORS_MS = [2 * 3_600_000, 3 * DAY_MS, 400 * DAY_MS];
 
 /** The violated invariants of a run, and what happened during the run. */
 export interface RestoreRun {
+  readonly isOriginalDestroyed: boolean;
   readonly problems: readonly string[];
   readonly counts: RestoreOracle['counts'];
   readonly timeline: readonly string[];
@@ -156,7 +157,9 @@ export async function runRestores(seed: number): Promise<RestoreRun> {
     operations.push(operation);
     return operation;
   };
+  let isOriginalDestroyed = false;
   const destroy = (operation: Operation): void => {
+    isOriginalDestroyed ||= operation === original;
     operation.destroy();
     sim.schedule(CALM_MS, 'ended', () => oracle.ended.add(operation.cluster.log));
   };
@@ -203,5 +206,5 @@ export async function runRestores(seed: number): Promise<RestoreRun> {
   } catch (error) {
     oracle.problems.add((error as Error).message);
   }
-  return { problems: [...oracle.problems], counts: oracle.counts, timeline };
+  return { problems: [...oracle.problems], counts: oracle.counts, timeline, isOriginalDestroyed };
 }

@@ -20,14 +20,14 @@ describe('ten days of backups, with store faults, leader changes, wrong clocks a
 }, () => {
   it.each([
     ...seeds([30], 100),
-    ...(THOROUGH ? [9, 46, 78, 92, 102, 120, 122, 140, 168, 34245516, 34245552, 34245592] : []),
+    ...(THOROUGH ? [9, 46, 78, 92, 102, 120, 122, 140, 168, 34245516, 34245552, 34245592, 141605184] : []),
   ])('offer only true states, and keep what retention promises: seed %i', async (seed) => {
-    const { problems, counts } = await runRestores(seed);
+    const { problems, counts, isOriginalDestroyed } = await runRestores(seed);
     expect(problems).toEqual([]);
     expect(counts.restores).toBeGreaterThan(100);
     expect(counts.deletedSegments).toBeGreaterThan(0);
     // A copy keeps the backups of an original that has ended, and its own first generation may still hold a retained day.
-    if (counts.writers < 2 || seed === 30) expect(counts.deletedManifests).toBeGreaterThan(0);
+    if (!isOriginalDestroyed || seed === 30) expect(counts.deletedManifests).toBeGreaterThan(0);
     // Even seeds have a copy, but an outage can keep one of the two clusters from writing.
     expect(Math.min(counts.histories, 2)).toBe(Math.max(counts.writers, 1));
     if (seed === 30) expect(counts.writers).toBe(2);
