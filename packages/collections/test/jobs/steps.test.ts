@@ -130,15 +130,25 @@ it.each(['giveBack', 'retry', 'the time limit'] as const)(
   },
 );
 
-it('retry also waits if further steps have started since the failure', async () => {
+it.each(['report', 'failing'])('retry also waits if the step %s has run since the failure', async (name) => {
   const { effects, status } = await work(async (job, effect, worker) => {
     const failing = job.step('failing', () => JSON.parse('broken'));
     try {
       await Promise.all([failing, job.step('slow', () => pause(worker, effect(500)))]);
     } catch {
-      await job.step('report', () => effect('reported'));
+      await job.step(name, () => effect('reported'));
       await job.retry(1_000);
     }
   });
-  expect([effects, status?.state]).toEqual([[500, 'reported'], 'dead']);
+  expect([effects, status?.state]).toEqual([[500, 'reported'], name === 'failing' ? 'completed' : 'dead']);
+});
+
+it('a step that follows a failed one gives its job back at once', async () => {
+  const starts: number[] = [];
+  await work(async (job, _, worker) => {
+    if (starts.push(worker.node.clock.now()) > 1) return;
+    await job.step('primary', () => JSON.parse('broken')).catch(() => {});
+    await job.step('fallback', () => job.giveBack());
+  });
+  expect(Number(starts[1]) - Number(starts[0])).toBeLessThan(100);
 });

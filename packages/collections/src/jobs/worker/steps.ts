@@ -24,11 +24,11 @@ export class Steps {
   readonly #earlier: ReadonlyMap<string, string>;
   /** The names of the steps that are running or have finished in this attempt. */
   readonly #used = new Set<string>();
-  /** The names of the steps that have thrown, and have not started again. */
-  readonly #thrown = new Set<string>();
   readonly #ended = new Notifier();
   #recorded: number;
   #running = 0;
+  /** True once a step has thrown while another was running. The handler may then have stopped waiting for its steps. */
+  #hasParallelFailure = false;
   /** True while the command that ends the attempt waits for the running steps. */
   #isAwaited = false;
 
@@ -73,9 +73,9 @@ export class Steps {
     this.#isAwaited = false;
   }
 
-  /** Returns the wait of `giveBack` or `retry`. A step may call those and must not wait for itself, so they wait only after a step has thrown. */
+  /** Returns the wait of `giveBack` or `retry`. A step may call those and must not wait for itself, so they wait only after a parallel step has thrown. */
   settledAfterThrow(): Promise<void> | undefined {
-    return this.#thrown.size > 0 && this.isRunning ? this.settled() : undefined;
+    return this.#hasParallelFailure && this.isRunning ? this.settled() : undefined;
   }
 
   /** Throws before the effect if its record is bound to fail, or if the attempt should stop. */
@@ -91,7 +91,6 @@ export class Steps {
 
   async #runAndRecord(step: string, effect: () => unknown): Promise<string> {
     this.#running++;
-    this.#thrown.delete(step);
     try {
       let value: unknown;
       try {
@@ -99,7 +98,9 @@ export class Steps {
       } catch (error) {
         // The handler may try this step again.
         this.#used.delete(step);
-        this.#thrown.add(step);
+        // The siblings of a step that throws synchronously have yet to start.
+        await Promise.resolve();
+        this.#hasParallelFailure ||= this.#running > 1;
         throw error;
       }
       const result = await this.#record(step, value).catch((cause: SmaltiError) => {
