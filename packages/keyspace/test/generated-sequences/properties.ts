@@ -102,9 +102,15 @@ const PROPERTIES: Readonly<Record<string, (step: Step) => void>> = {
     // Pending entries of a stream count as part of the answer, which the command's limits shorten.
     const delivers = stepsOf(command).some(({ op }) => op === 'xreadgroup' || op === 'xautoclaim');
     const answer = delivers ? (command.limits?.allowance ?? 0) : 0;
-    const declared = bytes + (reserve?.bytes ?? 0) + spentBytes + answer;
+    // A schedule has one entry in the index of due times at most, which was declared when it was set. A delay can bring that entry back.
+    const delays = command.op === 'fireschedules' ? command.delays : [];
+    const prepaid = delays.reduce((sum, { name, id }) => sum + name.length + id.length, 0);
+    const declared = bytes + (reserve?.bytes ?? 0) + spentBytes + answer + prepaid;
     const small = SMALL_BYTES * (1 + changedItems(liveBefore, liveAfter));
-    const added = storedBytes(liveAfter) - storedBytes(liveBefore);
+    const stored = storedBytes(liveAfter) - storedBytes(liveBefore);
+    // A destination that is replaced also frees the overhead of its members, which only the estimate includes.
+    const replaces = stepsOf(command).some(({ op }) => op.endsWith('store'));
+    const added = replaces ? Math.min(stored, liveAfter.memory - liveBefore.memory) : stored;
     assert.ok(added <= declared + small, `${added} bytes were added, but only ${declared} are declared`);
     // The estimate also covers indexes. It jumps when a collection outgrows its packed form, as that of a queue can when a job moves.
     if (declared > 0 || liveBefore.differences(liveAfter).some(({ place }) => place === 'system')) return;
