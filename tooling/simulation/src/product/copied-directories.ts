@@ -86,7 +86,7 @@ export async function runCopy(cluster: Cluster): Promise<void> {
         .set(sim.now)
         .catch(() => {});
     await world.sleep(AUDIT_EVERY_MS);
-    await auditFork(world, id, fork, segments());
+    await auditFork(world, id, fork, written);
   }
   for (const copy of copies) copy.crash();
   world.note('operator', 'ends the copy');
@@ -106,21 +106,42 @@ function forkedSegments(world: World, fork: number, written: ReadonlySet<string>
   });
 }
 
-/** Once both clusters have archived their first entry after the snapshot, a restore must ask which of them is meant. */
+/** Once both clusters have archived their first entry after the snapshot, and both can be restored, a restore must ask which of them is meant. */
 async function auditFork(
   world: World,
   id: ClusterId,
   fork: number,
-  segments: readonly ForkedSegment[],
+  written: ReadonlySet<string>,
 ): Promise<void> {
+  const segments = forkedSegments(world, fork, written);
   const writers = new Set(
     segments.flatMap(({ start, isOfCopy }) => (start.index <= fork + 1 ? [isOfCopy] : [])),
   );
   if (writers.size < 2) return;
   world.count('archive with a fork');
-  const { length } = await ArchivedHistory.list(clientOf(world), id, NEVER_ABORTED);
-  if (length < 2)
+  const areRestorable = haveCheckpoints(world, fork, written);
+  if ((await ArchivedHistory.list(clientOf(world), id, NEVER_ABORTED)).length > 1) return;
+  if (areRestorable)
     world.fail('backups-restore', `the logs differ after index ${fork}, but the archive shows one history`);
+  else await auditHistories(world, id, segments);
+}
+
+/** Returns true if each cluster has an archived checkpoint from after the last gap in their common log. Its entries cannot be restored without one. */
+function haveCheckpoints(world: World, fork: number, written: ReadonlySet<string>): boolean {
+  let gapEnd = fork;
+  for (const { start, end } of forkedSegments(world, 0, written).sort((a, b) => b.end.index - a.end.index))
+    if (end.index >= gapEnd) gapEnd = Math.min(gapEnd, start.index - 1);
+  const checkpoints = checkpointsAfter(world, gapEnd - 1, written);
+  return [true, false].every((isOfCopy) =>
+    checkpoints.some((each) => each.start.index <= fork || each.isOfCopy === isOfCopy),
+  );
+}
+
+function checkpointsAfter(world: World, after: number, written: ReadonlySet<string>) {
+  return [...world.archive.objects.keys()].flatMap((key) => {
+    const [index = -1, time = 0] = MANIFEST_KEY.exec(key)?.slice(1).map(Number) ?? [];
+    return index > after ? [{ start: { index, time }, isOfCopy: written.has(key) }] : [];
+  });
 }
 
 /**
@@ -128,10 +149,7 @@ async function auditFork(
  * snapshot, by index and by time.
  */
 function fitsIntoGap(world: World, fork: number, written: ReadonlySet<string>): boolean {
-  const checkpoints = [...world.archive.objects.keys()].flatMap((key) => {
-    const [index = 0, time = 0] = MANIFEST_KEY.exec(key)?.slice(1).map(Number) ?? [];
-    return index > fork ? [{ start: { index, time }, isOfCopy: written.has(key) }] : [];
-  });
+  const checkpoints = checkpointsAfter(world, fork, written);
   if (checkpoints.some(({ isOfCopy }) => isOfCopy)) return false;
   const segments = forkedSegments(world, fork, written);
   const ofOriginal = [...checkpoints, ...segments].filter(({ isOfCopy }) => !isOfCopy);
