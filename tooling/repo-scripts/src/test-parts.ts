@@ -66,7 +66,11 @@ export interface Stage {
 /** These packages take longest to test. They start first and get one batch for each core, so that no core is idle at the end. */
 const LONGEST = ['tooling/simulation', 'tooling/integration-tests'];
 
-const needsMachine = (path: string) => /\/test\/deploy\/|^tooling\/chaos\/test\/processes\//.test(path);
+/** These tests load all cores and expect no election, which a second test beside them can cause. */
+const SATURATING = /\/test\/processes\/(greedy-ticket|large-batches)\./;
+
+const needsMachine = (path: string) =>
+  /\/test\/deploy\/|^tooling\/chaos\/test\/processes\//.test(path) || SATURATING.test(path);
 const needsRealTime = (path: string) => needsMachine(path) || path.includes('/test/processes/');
 const folderOf = (path: string) => path.split('/', 2).join('/');
 
