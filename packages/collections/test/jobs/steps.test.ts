@@ -152,3 +152,11 @@ it('a step that follows a failed one gives its job back at once', async () => {
   });
   expect(Number(starts[1]) - Number(starts[0])).toBeLessThan(100);
 });
+
+it('retry waits for a step whose sibling cannot be recorded', async () => {
+  const { effects, status } = await work(async (job, effect, worker) => {
+    const steps = [job.step('no JSON', () => 1n), job.step('slow', () => pause(worker, effect(500)))];
+    await Promise.all(steps).catch(() => job.retry(1_000));
+  });
+  expect([effects, status?.state]).toEqual([[500], 'dead']);
+});

@@ -43,7 +43,14 @@ export class Steps {
     return this.#running > 0;
   }
 
-  async run(name: string, effect: () => unknown): Promise<unknown> {
+  run(name: string, effect: () => unknown): Promise<unknown> {
+    return this.#run(name, effect).catch((error) => {
+      this.#hasParallelFailure ||= this.isRunning;
+      throw error;
+    });
+  }
+
+  async #run(name: string, effect: () => unknown): Promise<unknown> {
     const where = `${this.#lease.at.where}: job ${this.#lease.id}`;
     const step = toStored(name, `${where}: the name of a step`);
     checkFunction(where, `the second argument of step ${name}`, effect);
@@ -98,9 +105,6 @@ export class Steps {
       } catch (error) {
         // The handler may try this step again.
         this.#used.delete(step);
-        // The siblings of a step that throws synchronously have yet to start.
-        await Promise.resolve();
-        this.#hasParallelFailure ||= this.#running > 1;
         throw error;
       }
       const result = await this.#record(step, value).catch((cause: SmaltiError) => {
