@@ -24,6 +24,7 @@ import {
 import { ScriptFork } from '../../src/machine/scripts/script-fork.ts';
 import { DATA_TYPES } from '../../src/storage/data-types.ts';
 import { textItem } from '../../src/storage/items/value.ts';
+import { packedText } from '../../src/types/jobs/packed-text.ts';
 import { QUEUE_PARTS } from '../../src/types/jobs/queue-keys.ts';
 import { decodeLinks, overlaps, queueKey } from '../../src/wire.ts';
 import type { Op } from './generators.ts';
@@ -104,7 +105,9 @@ const PROPERTIES: Readonly<Record<string, (step: Step) => void>> = {
     const answer = delivers ? (command.limits?.allowance ?? 0) : 0;
     // A schedule has one entry in the index of due times at most, which was declared when it was set. A delay can bring that entry back.
     const delays = command.op === 'fireschedules' ? command.delays : [];
-    const prepaid = delays.reduce((sum, { name, id }) => sum + name.length + id.length, 0);
+    const prepaid = [...new Set(delays.map(({ name, id }) => packedText(name) + id))]
+      .filter((member) => !hasDueEntry(liveBefore, member) && hasDueEntry(liveAfter, member))
+      .join('').length;
     const declared = bytes + (reserve?.bytes ?? 0) + spentBytes + answer + prepaid;
     const small = SMALL_BYTES * (1 + changedItems(liveBefore, liveAfter));
     const stored = storedBytes(liveAfter) - storedBytes(liveBefore);
@@ -443,4 +446,8 @@ function runAsScript(leader: KvMachine, step: KvStep, context: ApplyContext) {
     seen,
     state: new StoredState(fork.machine),
   };
+}
+
+function hasDueEntry({ keys }: StoredState, member: string): boolean {
+  return keys.get(idOf('system', '#schedules'))?.members.has(member) === true;
 }
