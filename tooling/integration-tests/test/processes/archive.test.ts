@@ -16,6 +16,7 @@ import { S3Server } from '../../processes/s3-server.ts';
 const { signal } = new AbortController();
 const KEYS = 10_000;
 const VALUE = 'v'.repeat(300);
+const CHANGED_VALUE = 'changed';
 
 let server: S3Server;
 beforeAll(async () => {
@@ -110,15 +111,27 @@ describe('a cluster with an archive in a bucket', { ...needs('seaweedfs'), timeo
     return runToEnd(['restore', server.urlOf('orders'), ...place], { log, env });
   }
 
-  /** Flips one bit in the middle of the largest pack file. A second call repairs it. */
-  async function flipBit(): Promise<void> {
+  /**
+   * Flips one bit of `value` in every pack that has it, and returns a function that repairs the packs.
+   * An arbitrary byte would not do: the bucket also has log segments and superseded chunks, which a restore does not need.
+   */
+  async function corrupt(value: string): Promise<() => Promise<void>> {
     const archive = server.open('orders');
-    let largest = { key: '', bytes: 0 };
-    for await (const object of archive.list('', signal)) if (object.bytes >= largest.bytes) largest = object;
-    const pack = Buffer.from((await archive.get(largest.key, null, signal)) ?? []);
-    const middle = pack.length >> 1;
-    pack.writeUInt8(pack.readUInt8(middle) ^ 1, middle);
-    await archive.put(largest.key, pack, signal);
+    const originals = new Map<string, Buffer>();
+    for await (const { key } of archive.list('', signal)) {
+      const bytes = Buffer.from((await archive.get(key, null, signal)) ?? []);
+      if (key.includes('/packs/') && bytes.includes(value)) originals.set(key, bytes);
+    }
+    expect(originals.size).toBeGreaterThan(0);
+    for (const [key, original] of originals) {
+      const pack = Buffer.from(original);
+      for (let at = pack.indexOf(value); at >= 0; at = pack.indexOf(value, at))
+        pack.writeUInt8(pack.readUInt8(at) ^ 1, at);
+      await archive.put(key, pack, signal);
+    }
+    return async () => {
+      for (const [key, original] of originals) await archive.put(key, original, signal);
+    };
   }
 
   it('completes a scheduled backup although requests are throttled and connections are reset', async () => {
@@ -134,7 +147,7 @@ describe('a cluster with an archive in a bucket', { ...needs('seaweedfs'), timeo
 
   it('sends less than 2 % of the data after a small change', async () => {
     const before = server.traffic.up;
-    await set('fill-5000', 'changed');
+    await set('fill-5000', CHANGED_VALUE);
     await backedUp();
     expect(server.traffic.up - before).toBeLessThan(0.02 * KEYS * VALUE.length);
   });
@@ -175,9 +188,9 @@ describe('a cluster with an archive in a bucket', { ...needs('seaweedfs'), timeo
     });
 
     it('reports a corrupt chunk', async () => {
-      await flipBit();
+      const repair = await corrupt(CHANGED_VALUE);
       const { code, said } = await restore(leader.place.data);
-      await flipBit();
+      await repair();
       expect(said).toMatch(/STORAGE_CORRUPT .*is damaged: chunk \w+ in pack \w+ is corrupt/);
       expect(code).toBe(1);
     });
