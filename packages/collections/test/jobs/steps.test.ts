@@ -160,3 +160,13 @@ it('retry waits for a step whose sibling cannot be recorded', async () => {
   });
   expect([effects, status?.state]).toEqual([[500], 'dead']);
 });
+
+it('retry waits for the fallback of two steps that fail together', async () => {
+  const { effects } = await work(async (job, effect, worker) => {
+    const connection = Promise.reject(new Error('no connection'));
+    const fallback = () => job.step('fallback', () => pause(worker, effect(500)));
+    const steps = [job.step('a', () => connection), job.step('b', () => connection).catch(fallback)];
+    await Promise.all(steps).catch(() => job.retry(1_000));
+  });
+  expect(effects).toEqual([500]);
+});

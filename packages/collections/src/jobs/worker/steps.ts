@@ -27,6 +27,8 @@ export class Steps {
   readonly #ended = new Notifier();
   #recorded: number;
   #running = 0;
+  /** The calls of `run` that have not settled. Unlike `#running`, this still counts a sibling that has failed in the same tick. */
+  #openCalls = 0;
   /** True once a step has thrown while another was running. The handler may then have stopped waiting for its steps. */
   #hasParallelFailure = false;
   /** True while the command that ends the attempt waits for the running steps. */
@@ -43,11 +45,16 @@ export class Steps {
     return this.#running > 0;
   }
 
-  run(name: string, effect: () => unknown): Promise<unknown> {
-    return this.#run(name, effect).catch((error) => {
-      this.#hasParallelFailure ||= this.isRunning;
+  async run(name: string, effect: () => unknown): Promise<unknown> {
+    this.#openCalls++;
+    try {
+      return await this.#run(name, effect);
+    } catch (error) {
+      this.#hasParallelFailure ||= this.#openCalls > 1;
       throw error;
-    });
+    } finally {
+      this.#openCalls--;
+    }
   }
 
   async #run(name: string, effect: () => unknown): Promise<unknown> {
