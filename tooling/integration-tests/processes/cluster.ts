@@ -145,11 +145,15 @@ export class Cluster implements AsyncDisposable {
   }
 
   /** Asks all nodes for their state digest at a future log index. Rejects if the digests differ. */
-  async agreeAt(index: number): Promise<void> {
-    const query = `?digest=${index}&timeout=20000`;
-    const output = await Promise.all(this.nodes.map((node) => node.status(query, 21_000)));
+  async agreeUnderLoad(): Promise<void> {
+    // A node that has passed the index before the request arrives refuses it, so a later index is tried.
+    const output = await until('all nodes report their digest at one index', async () => {
+      const now = await Promise.all(this.nodes.map((node) => node.status('?digest=none')));
+      const index = Math.max(...now.map(({ committed }) => committed)) + 300;
+      return Promise.all(this.nodes.map((node) => node.status(`?digest=${index}&timeout=20000`, 21_000)));
+    });
     const digests = new Set(output.map(({ digest }) => `${digest?.index} ${digest?.sha256}`));
-    if (digests.size !== 1) throw new Error(`replicas differ at ${index}: ${[...digests].join(', ')}`);
+    if (digests.size !== 1) throw new Error(`replicas differ: ${[...digests].join(', ')}`);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

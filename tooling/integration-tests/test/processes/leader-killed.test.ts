@@ -23,8 +23,7 @@ it('kill -9 of the leader under load: writes continue, and it returns to the sam
     await load.writes.acknowledgedSince(killed, 300);
     leader.launch();
     await leader.ready();
-    const { committed } = await leader.status();
-    await cluster.agreeAt(committed + 300);
+    await cluster.agreeUnderLoad();
   }
   const writes = await load.stop();
   expect(await auditCluster(cluster, writes)).toEqual([]);
