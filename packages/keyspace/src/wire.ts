@@ -3,7 +3,7 @@
  * table or the machine except as types.
  */
 
-export { OUT_OF_MEMORY } from './machine/budget.ts';
+export { OUT_OF_MEMORY, TOO_MUCH_WORK } from './machine/budget.ts';
 export { isRenewal, type MirroredQuery, mirrorTypeOf, overlaps } from './machine/client-facts.ts';
 export type { KvCommand, KvCondition, KvPlainCommand, KvQuery, KvStep } from './machine/types.ts';
 export { type KvResult, type KvScored, OK, WRONG_TYPE } from './operation/result.ts';

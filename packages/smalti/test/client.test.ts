@@ -70,6 +70,21 @@ describe.each<[string, Collections]>([
     await last;
     expect(await cell.get()).toBe('last');
   });
+
+  it('refuses a transaction whose calls together exceed the work limit', async () => {
+    const [queue, batch] = [smalti.queue(`${side} linked`), `${side} batch`];
+    const put = (jobs: number) =>
+      smalti.transaction((tx) => {
+        for (const _ of range(2)) tx.on(queue).putAll(range(jobs / 2), { batch });
+      });
+    await expect(put(16_000)).rejects.toMatchObject({
+      code: 'REJECTED',
+      outcome: 'not-applied',
+      message: expect.stringContaining('split it into smaller transactions'),
+    });
+    await put(12_000);
+    expect(await queue.stats()).toMatchObject({ waiting: 12_000 });
+  });
 });
 
 describe('a client', LONG_TIMEOUT, () => {

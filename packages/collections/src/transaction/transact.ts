@@ -1,5 +1,5 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
-import type { KvResult } from '@smalti/keyspace/wire';
+import { type KvResult, TOO_MUCH_WORK } from '@smalti/keyspace/wire';
 import { execute } from '../backend/keyspace-client.ts';
 import { BARRIER, viewOf } from '../backend/local-view.ts';
 import type { Backend } from '../backend/state-view.ts';
@@ -35,6 +35,11 @@ export interface Transacted {
 }
 
 const MAX_TURN_MS = 2_000;
+const TOO_LARGE: KvResult = {
+  kind: 'error',
+  message:
+    'the command is too large: the calls of a transaction share one work limit; split it into smaller transactions',
+};
 
 /** Runs `work` and applies its writes. If a value that `work` has read changes before the writes are applied, `work` is run again. */
 export async function transact(
@@ -119,7 +124,9 @@ export async function transact(
  */
 function check(results: readonly KvResult[], written: readonly WrittenStep[]): void {
   const last = results.at(-1);
-  if (last !== undefined) checked(last, `nothing was written: ${written[results.length - 1]?.what}`);
+  if (last === undefined) return;
+  const isTooLarge = last.kind === 'error' && last.message === TOO_MUCH_WORK.message;
+  checked(isTooLarge ? TOO_LARGE : last, `nothing was written: ${written[results.length - 1]?.what}`);
 }
 
 /** A `key` alone proves nothing: an entry of a priority queue has one too, and a job also has `held`. */
