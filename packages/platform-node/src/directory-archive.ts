@@ -39,7 +39,7 @@ export function directoryArchive(
 class DirectoryArchive implements CheckpointArchive {
   readonly descriptor = {
     name: '@smalti/platform-node',
-    version: '0.5.0-dev',
+    version: '0.6.0-dev',
     contract: 'checkpoint-archive',
     contractVersion: 1,
   } as const;

@@ -35,7 +35,7 @@ export function dnsDiscovery(target: string): Discovery {
   return {
     descriptor: {
       name: '@smalti/platform-node',
-      version: '0.5.0-dev',
+      version: '0.6.0-dev',
       contract: 'discovery',
       contractVersion: 1,
     },

@@ -4,7 +4,7 @@ import type { ArchiveObject, ByteRange, CheckpointArchive, Clock } from '@smalti
 export class MemoryArchive implements CheckpointArchive {
   readonly descriptor = {
     name: '@smalti/storage-memory',
-    version: '0.5.0-dev' as string,
+    version: '0.6.0-dev' as string,
     contract: 'checkpoint-archive',
     contractVersion: 1,
   } as const;

@@ -40,7 +40,7 @@ export interface MemorySnapshotStoreOptions {
 
 const DESCRIPTOR: PluginDescriptor = Object.freeze({
   name: '@smalti/storage-memory',
-  version: '0.5.0-dev',
+  version: '0.6.0-dev',
   contract: 'snapshot-store',
   contractVersion: 1,
 });
