@@ -13,6 +13,7 @@ const RELEASES = [
   { name: '0.2.0', machine: 3 },
   { name: '0.3.0', machine: 4 },
   { name: '0.4.0', machine: 5 },
+  { name: '0.5.0', machine: 6 },
 ];
 
 /** Formats the report for display. The last line is the verdict. */

@@ -153,7 +153,7 @@ describe('smalti doctor', () => {
               last: { index: 20, term: 3, time: 1_700_000_000_020 },
               committed: 17,
               term: 6,
-              machine: { signature: 'smalti/kv/2', version: 6 },
+              machine: { signature: 'smalti/kv/2', version: 7 },
             },
           ],
           checkpoints: [{ index: 12, agreed: true, missing: 0 }],
@@ -163,7 +163,7 @@ describe('smalti doctor', () => {
     });
     const { out } = await doctor(data, false);
     expect(out).toMatch(/n3: node n3\n {2}cluster +c3c3/);
-    expect(out).toMatch(/formats +log 1, checkpoints 1, state machine 6: for releases after 0\.4\.0\n/);
+    expect(out).toMatch(/formats +log 1, checkpoints 1, state machine 7: for releases after 0\.5\.0\n/);
     expect(out.endsWith(`${data}: whole\n`)).toBe(true);
     expect(filesIn(dir)).toEqual(before);
   });

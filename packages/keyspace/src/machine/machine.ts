@@ -49,10 +49,10 @@ import type { KvCommand, KvCondition, KvQuery, KvStep } from './types.ts';
 /**
  * The newest machine version. Each row of the operation table names the version that introduced it. Version 2 added transactions.
  * Version 3 added collections, locks and job queues, which are stored after the strings in a checkpoint. Version 4 added databases 1 to
- * 15, and streams. Version 5 added calendar time and stored schedules. Versions 1 to 5 are released and frozen, so new operations and
- * changed results belong to version 6.
+ * 15, and streams. Version 5 added calendar time and stored schedules. Version 6 added batches, steps and intervals. Versions 1 to 6 are
+ * released and frozen, so new operations and changed results belong to version 7.
  */
-const KV_VERSION = 6;
+const KV_VERSION = 7;
 
 /*
  * Millions of keys can expire at once, and removing them all in one go would block the event loop for seconds on every node. A command

@@ -77,7 +77,7 @@ export interface Operation<Op extends string, F extends Fields> {
    */
   readonly number: number;
   /** The machine version that introduced the operation. */
-  readonly since: 1 | 2 | 3 | 4 | 5 | 6;
+  readonly since: 1 | 2 | 3 | 4 | 5 | 6 | 7;
   /** Returns every key, lock or queue that the operation can use. A ticket must grant them all. `touches.ts` has the usual cases. */
   touches(operation: NoInfer<ValuesOf<F>>): Touches;
   /** Set if the operation can make the state larger, so that it is refused while a voter is out of memory. */

@@ -18,7 +18,7 @@ it('collections become available through a rolling upgrade, and are in the check
     await cluster.untilLeader();
   }
   await cluster.sim.runFor(20_000);
-  expect(cluster.member('n1').group.status().machineVersion).toEqual({ inForce: 6, newest: 6 });
+  expect(cluster.member('n1').group.status().machineVersion).toEqual({ inForce: 7, newest: 7 });
   await cluster.each([hset(items(3_000))]);
   await cluster.freeze();
   cluster.upgraded.add('n4');
