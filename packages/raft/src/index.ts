@@ -65,6 +65,7 @@ export type {
   MemberStatus,
   PendingStatus,
   RefusalStatus,
+  StallStatus,
 } from './api/status.ts';
 export type { GroupTopics, TopicInterest, TopicListener, TopicMessageId, TopicPeer } from './api/topics.ts';
 export type { Position, Reached, When } from './api/when.ts';

@@ -62,6 +62,7 @@ function descriptionOf(event: GroupEvent, self: string): Description | null {
     case 'stopped':
       return bad(`stopped ${self}`, `${self} has stopped: ${event.error.message}`);
     case 'role':
+    case 'stall':
     case 'doubt':
     case 'missed':
       return null;

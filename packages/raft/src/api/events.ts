@@ -74,6 +74,8 @@ export type GroupEventBody =
   | { readonly type: 'machine-failed'; readonly error: SmaltiError }
   /** A command is skipped permanently. Each node emits this once, and again after a restart. */
   | ({ readonly type: 'skip' } & SkippedCommand)
+  /** This node or a connected peer has stalled, or its stall has ended. A peer's stall also ends with its connection. */
+  | { readonly type: 'stall'; readonly member: PeerId; readonly stalled: boolean }
   /** The disk became full, or has free space again. */
   | { readonly type: 'disk'; readonly full: boolean }
   /**

@@ -66,6 +66,11 @@ export interface GroupStatus {
   readonly unsafe?: string | null;
   /** A description of what impairs this node; null if it is healthy. */
   readonly trouble: string | null;
+  /**
+   * Set while this node is stalled: the `work` that it cannot finish, what it `waitsFor`, and for how many `ms`. A stalled node can still be
+   * online.
+   */
+  readonly stall?: StallStatus | null;
   /** True while this node may have lost acknowledged entries. Its vote then counts only in a unanimous election. */
   readonly doubt: boolean;
   /** An upper bound on the staleness of this node's state, in milliseconds; null if unknown. */
@@ -87,6 +92,16 @@ export interface GroupStatus {
   readonly machineFailure: MachineFailureStatus | null;
   /** The commands that all nodes skip at an operator's request, oldest first. */
   readonly skipped: readonly SkippedCommand[];
+}
+
+/** Describes a node that has entries to store or to apply, and has finished none for five minimum election timeouts. */
+export interface StallStatus {
+  /** Whether the node fails to `store` entries, or to `apply` committed ones. If both fail, this is `store`. */
+  readonly work: 'store' | 'apply';
+  /** What the node waits for, in words that follow "waits for", such as `free disk space`. The wording may change. */
+  readonly waitsFor: string;
+  /** The milliseconds since the work came to a stop. */
+  readonly ms: number;
 }
 
 /** A refused connection. */
@@ -167,6 +182,8 @@ export interface MemberStatus {
    * on other nodes, that it is connected. Always true for this node.
    */
   readonly heard: boolean;
+  /** True if the member is stalled, and is this node or connected to it. Releases up to 0.5.0 report no stalls. */
+  readonly stalled?: boolean;
   /** On the leader, including for itself: the last index known to be on the member's disk. */
   readonly match: Index | null;
   /** On the leader, including for itself: the number of the leader's entries not known to be on the member's disk. */
