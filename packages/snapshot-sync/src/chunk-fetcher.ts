@@ -98,6 +98,8 @@ export class ChunkFetcher {
   poll(missingChunks: MissingChunks, cx: SessionContext): void {
     const now = cx.clock.now();
     for (const peer of this.#peers.meet(cx.bonds).left) this.#forget(peer, missingChunks);
+    for (const peer of this.#peers.bonded)
+      if (this.#requests.arriving(peer, cx.arrivingAt?.(peer), now)) this.#peers.slow(peer, now);
     for (const request of this.#requests.expire(now)) {
       this.#peers.slow(request.peer, now);
       this.#giveBack(request, missingChunks);
@@ -139,14 +141,14 @@ export class ChunkFetcher {
     }
     const now = cx.clock.now();
     const inTime = this.#requests.live.includes(request);
-    this.#requests.answered(request, now);
+    const bytes = message.parts.reduce((sum, { length }) => sum + length, 0);
+    this.#requests.answered(request, now, bytes);
     this.#names.delete(request.id);
     if (inTime) for (const name of names) this.#uncover(name);
     const wrong = this.#keep(names, message.parts, request, missingChunks, cx);
     for (const name of names) if (!this.#asked.has(name)) missingChunks.back(name);
     // Double the batch size only if the response time would stay well within the silence timeout. A small response says nothing about
     // speed.
-    const bytes = message.parts.reduce((sum, { length }) => sum + length, 0);
     const quick = inTime && 2 * bytes >= request.bytes && now - request.sentAt <= cx.timing.electionMs / 4;
     if (wrong === null) this.#peers.good(sender, quick);
     else this.blame(sender, wrong, missingChunks, cx);

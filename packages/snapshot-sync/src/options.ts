@@ -17,8 +17,8 @@ export interface SnapshotSyncOptions {
   /** The maximum number of requests in flight per peer. Default: 4. Range: 1 to 64. */
   readonly requestsPerPeer?: number;
   /**
-   * The maximum wait for a response, in milliseconds. The requests of a peer that is silent for an election timeout are reassigned sooner.
-   * Default: 25,000. Range: 100 to 600,000.
+   * The maximum wait for a response to start arriving, in milliseconds. The requests of a peer that is silent for an election timeout are
+   * reassigned sooner. Default: 25,000. Range: 100 to 600,000.
    */
   readonly fetchTimeoutMs?: number;
   /**

@@ -233,10 +233,12 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
   /** Renews the local and remote leases while the session makes progress. */
   #keep(missingChunks: MissingChunks, cx: SessionContext): void {
     const progress = missingChunks.fetchedBytes + missingChunks.reused + cx.verified.index;
-    const installing = this.#phase === 'installing';
-    if (progress > this.#progress || installing) missingChunks.renew();
+    const recent = cx.clock.now() - cx.timing.electionMs;
+    const isArriving = cx.bonds.some(({ id }) => (cx.arrivingAt?.(id) ?? recent) > recent);
+    const isBusy = isArriving || this.#phase === 'installing';
+    if (progress > this.#progress || isBusy) missingChunks.renew();
     this.#progress = Math.max(this.#progress, progress);
-    const beat = installing ? cx.clock.now() : this.#progress;
+    const beat = isBusy ? cx.clock.now() : this.#progress;
     this.#leases.poll(missingChunks.anchor, this.#fetcher.servers(missingChunks.anchor.root), beat, cx);
   }
 

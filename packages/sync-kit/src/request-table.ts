@@ -25,13 +25,15 @@ export interface RequestTimeouts {
 
 /** The maximum number of timed-out requests whose responses are still accepted. */
 const MAX_LATE = 64;
+/** A response of this size that was not slow to arrive shows that its link is fast. */
+const MIN_FAST_RESPONSE_BYTES = 64 * 1024;
 
 /**
  * Tracks unanswered requests. Ids are unique within the table and start at 1.
  *
  * Requests time out when their peer is silent, not when it is slow: each response extends the deadline of that peer's other requests. A
  * timed-out request becomes `late`. It stops counting as in flight, but its response is still accepted within `capMs`, so that a slow link
- * makes progress.
+ * makes progress. While a slow message from a peer is arriving, none of its requests times out: see {@link RequestTable.arriving}.
  */
 export class RequestTable {
   readonly #timeouts: RequestTimeouts;
@@ -40,6 +42,9 @@ export class RequestTable {
   readonly #late = new Map<number, Request>();
   readonly #hedged = new Set<number>();
   readonly #lastResponseAt = new Map<PeerId, number>();
+  readonly #arrivingAt = new Map<PeerId, number>();
+  /** When the request was sent that each peer's latest large response answered. */
+  readonly #largeRequestAt = new Map<PeerId, number>();
   #lastId = 0;
 
   constructor(timeouts: RequestTimeouts) {
@@ -94,8 +99,19 @@ export class RequestTable {
     return this.#live.get(id) ?? this.#late.get(id);
   }
 
-  /** Records a response. Returns true if the request had not timed out. */
-  answered(request: Request, now: number): boolean {
+  /**
+   * Records the value of `cx.arrivingAt(peer)`. Call it for each peer before `expire`. Returns true if only the arriving bytes keep one of
+   * the peer's requests from timing out, so that new requests had better go to other peers.
+   */
+  arriving(peer: PeerId, at: number | undefined, now: number): boolean {
+    if (at !== undefined) this.#arrivingAt.set(peer, at);
+    if (now >= this.#arrivingUntil(peer)) return false;
+    return this.live.some((request) => request.peer === peer && now >= this.#dueAt(request));
+  }
+
+  /** Records a response of `bytes` bytes. Returns true if the request had not timed out. */
+  answered(request: Request, now: number, bytes = 0): boolean {
+    if (bytes >= MIN_FAST_RESPONSE_BYTES) this.#largeRequestAt.set(request.peer, request.sentAt);
     const inTime = this.#live.has(request.id);
     this.#forget(request.id);
     this.#lastResponseAt.set(request.peer, now);
@@ -106,7 +122,8 @@ export class RequestTable {
   /** Marks the requests that have timed out as late, and returns them. */
   expire(now: number): Request[] {
     for (const [id, request] of this.#late) {
-      if (now - request.sentAt >= this.#timeouts.capMs) this.#forget(id);
+      if (now - request.sentAt >= this.#timeouts.capMs && now >= this.#arrivingUntil(request.peer))
+        this.#forget(id);
     }
     const expired = this.live.filter((request) => now >= this.#deadline(request));
     for (const request of expired) this.#makeLate(request);
@@ -127,13 +144,30 @@ export class RequestTable {
       if (request.peer === peer) this.#forget(request.id);
     }
     this.#lastResponseAt.delete(peer);
+    this.#arrivingAt.delete(peer);
+    this.#largeRequestAt.delete(peer);
     return dropped;
   }
 
   /** Returns the requests that are slow enough to hedge, oldest first. */
   worthHedging(now: number): Request[] {
     const after = this.#hedgeAfter();
-    return this.live.filter(({ id, sentAt }) => now - sentAt >= after && !this.#hedged.has(id));
+    return this.live.filter(
+      (request) =>
+        now - request.sentAt >= after && !this.#hedged.has(request.id) && this.#mayHedge(request, now),
+    );
+  }
+
+  /**
+   * A second copy of an arriving response only slows the first if the bottleneck is this node's own link. So the copy is requested if
+   * another link is known to be fast, or after `capMs` if no other link has been slow in that time.
+   */
+  #mayHedge({ peer, sentAt }: Request, now: number): boolean {
+    if (now >= this.#arrivingUntil(peer)) return true;
+    const wasSlow = (other: PeerId, since: number): boolean => this.#arrivingUntil(other) > since;
+    if ([...this.#largeRequestAt].some(([other, at]) => !wasSlow(other, at))) return true;
+    const others = [...this.#arrivingAt.keys()].filter((other) => other !== peer);
+    return now - sentAt >= this.#timeouts.capMs && !others.some((other) => wasSlow(other, sentAt));
   }
 
   /** Returns the next time at which a request times out or becomes worth hedging, or null. */
@@ -153,7 +187,16 @@ export class RequestTable {
     return Math.max(this.#timeouts.hedgeMs, 4 * (this.#latencies.percentile(0.95) ?? 0));
   }
 
-  #deadline({ peer, sentAt }: Request): number {
+  #deadline(request: Request): number {
+    return Math.max(this.#dueAt(request), this.#arrivingUntil(request.peer));
+  }
+
+  /** Returns the time from which a peer whose slow message makes no more progress counts as silent. */
+  #arrivingUntil(peer: PeerId): number {
+    return (this.#arrivingAt.get(peer) ?? Number.NEGATIVE_INFINITY) + this.#timeouts.silenceMs;
+  }
+
+  #dueAt({ peer, sentAt }: Request): number {
     const { silenceMs, capMs } = this.#timeouts;
     const lastResponseAt = Math.max(sentAt, this.#lastResponseAt.get(peer) ?? sentAt);
     return Math.min(lastResponseAt + silenceMs, sentAt + capMs);

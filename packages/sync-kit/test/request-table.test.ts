@@ -95,3 +95,34 @@ describe('requests', () => {
     expect(requests.worthHedging(1_299)).toEqual([]);
   });
 });
+
+describe('a request whose response is arriving', () => {
+  it('outlives both timeouts, and times out one silence after the last bytes', () => {
+    const requests = table();
+    const request = requests.add(ask(a, 1));
+    const isOverdueAt = (now: number) => requests.arriving(a, now, now);
+    expect(isOverdueAt(400)).toBe(false);
+    expect(isOverdueAt(5_000)).toBe(true);
+    expect(requests.expire(5_499)).toEqual([]);
+    expect(requests.expire(5_500)).toEqual([request]);
+  });
+
+  it('is hedged at once if another link is fast, but not after that link has become slow too', () => {
+    const requests = table();
+    const request = requests.add(ask(a, 1));
+    requests.answered(requests.add(ask(b, 11)), 10, 100_000);
+    requests.arriving(a, 300, 300);
+    expect(requests.worthHedging(300)).toEqual([request]);
+    requests.arriving(b, 400, 400);
+    requests.arriving(a, 5_000, 5_000);
+    expect(requests.worthHedging(5_000)).toEqual([]);
+  });
+
+  it('is hedged after the maximum wait if the speed of the other links is unknown', () => {
+    const requests = table();
+    const request = requests.add(ask(a, 1));
+    requests.arriving(a, 1_999, 1_999);
+    expect(requests.worthHedging(1_999)).toEqual([]);
+    expect(requests.worthHedging(2_000)).toEqual([request]);
+  });
+});

@@ -126,9 +126,16 @@ export class MemoryHub implements Hub {
   }
 
   /** Sends a message. Returns false if it is known that the message will not arrive. */
-  carry(from: string, to: string, bytes: number, lane: Lane, deliver: () => void): boolean {
+  carry(
+    from: string,
+    to: string,
+    bytes: number,
+    lane: Lane,
+    deliver: () => void,
+    arriving?: () => void,
+  ): boolean {
     const { medium } = this.#options;
-    if (medium && from !== to) return medium.carry(from, to, bytes, deliver, lane);
+    if (medium && from !== to) return medium.carry(from, to, bytes, deliver, lane, arriving);
     if (lane === 'control') this.later(deliver);
     else this.#pace(`${from} ${to}`).push(bytes, deliver);
     return true;

@@ -77,6 +77,13 @@ export class MemoryLink implements Link {
     if (this.#open) this.#events.drained(lane);
   }
 
+  /** Called by the wire when a part of a frame arrives at this end. */
+  arriving(lane: Lane): void {
+    if (!this.#open) return;
+    if (lane === 'control') this.#received += 1;
+    this.#events.arriving?.(lane);
+  }
+
   /** Called by the wire when a frame arrives at this end. */
   arrived(lane: Lane, bytes: Uint8Array): void {
     if (!this.#open) return;

@@ -45,10 +45,11 @@ export class MemoryWire {
   carry(end: MemoryLink, lane: Lane, bytes: Uint8Array): void {
     const other = end === this.near ? this.#to : this.#from.address;
     // As with TCP, a lost frame stays queued until the link closes, so the stream has no gaps.
-    this.#hub.carry(end.owner, other, bytes.length, lane, () => {
+    const deliver = (): void => {
       end.left(lane, bytes.length);
       this.#otherEnd(end)?.arrived(lane, bytes);
-    });
+    };
+    this.#hub.carry(end.owner, other, bytes.length, lane, deliver, () => this.#otherEnd(end)?.arriving(lane));
   }
 
   /**
@@ -126,6 +127,7 @@ function forwarding(to: { readonly events: LinkEvents | null }): LinkEvents {
   return {
     opened: () => to.events?.opened(),
     frame: (lane, bytes) => to.events?.frame(lane, bytes),
+    arriving: (lane) => to.events?.arriving?.(lane),
     drained: (lane) => to.events?.drained(lane),
     closed: (code, detail) => to.events?.closed(code, detail),
   };

@@ -124,6 +124,7 @@ export class WsLink implements Link {
       this.#control = socket;
       this.#binding = bindingOf(socket);
     }
+    socket.prependListener('data', () => this.#events?.arriving?.(lane));
     ws.on('message', (data, isBinary) => this.#message(lane, data, isBinary));
     ws.on('close', () => this.#gone(lane));
     ws.on('error', (error) => this.lost(...lossOf(error, this.address)));

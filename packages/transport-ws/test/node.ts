@@ -72,6 +72,7 @@ export class Node implements BondEvents {
   readonly group: TransportGroup;
   readonly messages: { bond: Bond; lane: Lane; bytes: Uint8Array }[] = [];
   readonly writables: Lane[] = [];
+  readonly arrivals: Lane[] = [];
   readonly ended: Refusal[] = [];
   readonly refusals: Refusal[] = [];
 
@@ -116,6 +117,11 @@ export class Node implements BondEvents {
 
   message(bond: Bond, lane: Lane, bytes: Uint8Array): void {
     this.messages.push({ bond, lane, bytes });
+    happened();
+  }
+
+  arriving(_bond: Bond, lane: Lane): void {
+    this.arrivals.push(lane);
     happened();
   }
 

@@ -42,6 +42,27 @@ async function proxy(
   return { address: `127.0.0.1:${port}`, pairs, count: () => count };
 }
 
+test.each(['control', 'bulk'] as const)('a slow %s message is reported while it arrives', async (lane) => {
+  const [a, b] = [await Node.start('a', { listen: null }), await Node.start('b')];
+  const { address, pairs } = await proxy(
+    () => b.port,
+    () => 'pass',
+  );
+  a.group.dial(address);
+  await until('a bond', () => a.peers.length > 0 && b.peers.length > 0);
+  a.group.bonds[0]?.send(lane, new Uint8Array(1));
+  await until('the lane is open', () => b.messages.length === 1);
+
+  const [near, far] = pairs.at(-1) as [Socket, Socket];
+  near.unpipe(far);
+  const trickle = setInterval(() => far.write(near.read(10) ?? ''), 5);
+  onTestFinished(() => clearInterval(trickle));
+  a.group.bonds[0]?.send(lane, new Uint8Array(100_000));
+  await until('two reports', () => b.arrivals.length === 2);
+  expect(b.arrivals).toEqual([lane, lane]);
+  expect(b.messages).toHaveLength(1);
+});
+
 describe('dialling', () => {
   test.each(['256.1.1.1:9001', '1.2.3.4.5:9001', '[:::::]:9001'])(
     'survives %s, which only looks like an address',

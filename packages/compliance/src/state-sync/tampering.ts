@@ -70,6 +70,7 @@ export class Tampering {
       bonded: (bond) => events.bonded(wrap(bond)),
       message: (bond, lane, bytes) => events.message(wrap(bond), lane, bytes),
       writable: (bond, lane) => events.writable(wrap(bond), lane),
+      arriving: (bond, lane) => events.arriving?.(wrap(bond), lane),
       objected: (bond) => events.objected?.(wrap(bond)),
       unbonded: (bond, reason) => events.unbonded(wrap(bond), reason),
       refused: (refusal) => events.refused(refusal),

@@ -102,6 +102,10 @@ export class CatchUp {
     session?.stop();
   }
 
+  arriving(peer: PeerId): void {
+    this.#session?.arriving(peer);
+  }
+
   poke(): void {
     this.#session?.poke();
   }

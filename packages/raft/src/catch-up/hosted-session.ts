@@ -66,6 +66,7 @@ export class HostedSession {
   /** The timer that ends a stalled sync session early, in favour of a strategy that the leader serves. */
   readonly #fallback: StallTimer;
   readonly #since: number;
+  readonly #arrivingAt = new Map<PeerId, number>();
   #session: SyncSession<never, unknown> | null = null;
   /** The checkpoint whose chunks are being fetched. */
   #expected: ExpectedCheckpoint | null = null;
@@ -130,6 +131,7 @@ export class HostedSession {
       },
       snapshots: this.#openSnapshots(),
       leader: () => this.#surroundings.leader(),
+      arrivingAt: (peer: PeerId) => this.#arrivingAt.get(peer) ?? Number.NEGATIVE_INFINITY,
       get position() {
         return engineSession.view.position;
       },
@@ -247,6 +249,13 @@ export class HostedSession {
     }, bytes);
   }
 
+  /** Counts the bytes of a slow message as progress. */
+  arriving(peer: PeerId): void {
+    if (this.#over) return;
+    this.#arrivingAt.set(peer, this.#host.port.platform.clock.now());
+    this.#advanced();
+  }
+
   unreadable(sender: PeerId): void {
     this.#instance.postMessage(() => {
       this.#call('unreadable', (session, cx) => session.unreadable?.(sender, cx));
@@ -307,6 +316,11 @@ export class HostedSession {
     if (report.bytesDone <= this.#mostBytes) return;
     this.#surroundings.counters.bytes += report.bytesDone - this.#mostBytes;
     this.#mostBytes = report.bytesDone;
+    this.#advanced();
+  }
+
+  /** Records progress that has stored nothing yet, and so leaves the credit timer running. */
+  #advanced(): void {
     this.#stall.renew();
     this.#fallback.renew();
     this.#engineSession.progressed();

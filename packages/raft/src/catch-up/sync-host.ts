@@ -130,6 +130,11 @@ export class SyncHost {
     this.#pokeAll();
   }
 
+  /** Called while a slow message arrives on a peer's bulk lane. */
+  arriving(peer: PeerId): void {
+    if (!this.#closed) this.#catchUp.arriving(peer);
+  }
+
   /** Called when a peer's full bulk lane accepts messages again. */
   writable(_peer: PeerId): void {
     if (!this.#closed) this.#pokeAll();

@@ -45,6 +45,7 @@ import {
   peerUnbonded,
   serveObservers,
 } from './replication/replication.ts';
+import { handleArriving } from './replication/slow-links.ts';
 import { type Core, diskIsStalled, type EngineOptions, newCore, note, type Recovered } from './state/core.ts';
 import { quorumValue } from './state/quorum.ts';
 import type { Fresh } from './state/substates.ts';
@@ -254,6 +255,9 @@ export class Engine {
         return;
       case 'objected':
         handlePulseRejection(core, input.peer);
+        return;
+      case 'arriving':
+        handleArriving(core, input.peer);
         return;
       case 'bonded':
         peerBonded(core, input.peer, input.boot, input.pulses);

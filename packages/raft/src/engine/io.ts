@@ -51,6 +51,8 @@ export type Input =
   | { readonly type: 'pulse'; readonly peer: MemberKey; readonly at: number }
   /** A peer rejected our keepalive: the peer is not quiescent under this leader. */
   | { readonly type: 'objected'; readonly peer: MemberKey }
+  /** More bytes have arrived of a slow message from this peer, which holds up the peer's heartbeats or replies. */
+  | { readonly type: 'arriving'; readonly peer: MemberKey }
   /** Requests from the sync session with this epoch. `session-answer` replies in the same step. */
   | { readonly type: 'session-append'; readonly epoch: number; readonly entries: readonly Entry[] }
   | { readonly type: 'session-commit'; readonly epoch: number; readonly at: Cursor }

@@ -68,6 +68,15 @@ export class Arrivals implements BondEvents {
     this.#group.wake();
   }
 
+  arriving(bond: Bond, lane: Lane): void {
+    const { health, bonds, replica, sync } = this.#group;
+    const peer = keyOfBond(bond);
+    if (health.over || bonds.get(peer) !== bond) return;
+    if (lane === 'bulk') sync?.arriving(bond.peer.id);
+    else replica?.driver.step({ type: 'arriving', peer });
+    this.#group.wake();
+  }
+
   unbonded(bond: Bond, reason: Refusal): void {
     const { bonds, nodeState, platform, memory, events, ownCluster, proposals } = this.#group;
     const key = keyOfBond(bond);

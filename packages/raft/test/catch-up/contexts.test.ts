@@ -36,6 +36,7 @@ const SHARED: Record<string, (cx: ProviderCx | SessionCx) => unknown> = {
 };
 const OF_SESSION: Record<string, (cx: SessionCx) => unknown> = {
   ...SHARED,
+  arrivingAt: (cx) => cx.arrivingAt?.(peer('n2')),
   position: (cx) => cx.position,
   anchor: (cx) => cx.anchor,
   mustInstall: (cx) => cx.mustInstall,

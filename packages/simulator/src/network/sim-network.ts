@@ -27,6 +27,9 @@ const DEFAULTS: LinkConditions = {
   ordered: true,
 };
 
+/** The interval at which the parts of a slow message arrive. */
+const PART_INTERVAL_MS = 60;
+
 /** A message in flight over a link direction whose bandwidth is limited. */
 interface Delayed {
   readonly bytes: number;
@@ -108,7 +111,14 @@ export class SimNetwork implements Medium {
     return { ...this.#conditions, ...this.#find(from, to)?.conditions };
   }
 
-  carry(from: string, to: string, bytes: number, deliver: () => void, lane = ''): boolean {
+  carry(
+    from: string,
+    to: string,
+    bytes: number,
+    deliver: () => void,
+    lane = '',
+    arriving?: () => void,
+  ): boolean {
     if (!(bytes >= 0)) invariant(false, `invalid message size: ${bytes} bytes`);
     this.#watch(from);
     this.#watch(to);
@@ -145,7 +155,9 @@ export class SimNetwork implements Medium {
       });
     }
     const receiver = this.#sim.findNode(to)?.process;
+    let hasArrived = false;
     const arrive = (): void => {
+      hasArrived = true;
       if (way.epoch !== epoch) return;
       if (way.broken || this.#isCutOff(way, from, to)) this.#lose(from, to);
       else if (receiver === undefined) deliver();
@@ -153,6 +165,15 @@ export class SimNetwork implements Medium {
     };
     const event = this.#sim.schedule(arrival - this.#sim.now, way.label + bytes, arrive);
     if (way.conditions.bytesPerMs !== undefined) state.delayed.push({ bytes, arrival, event, arrive });
+    const transitMs = bytes / bytesPerMs;
+    if (arriving === undefined || transitMs <= PART_INTERVAL_MS || bytesPerMs === 0) return true;
+    const arriveInPart = (): void => {
+      if (hasArrived || way.epoch !== epoch || way.broken || this.#isCutOff(way, from, to)) return;
+      if (receiver === undefined) arriving();
+      else receiver.run('partial delivery', arriving);
+      this.#sim.schedule(PART_INTERVAL_MS, `${way.label}part`, arriveInPart);
+    };
+    this.#sim.schedule(Math.max(0, arrival - transitMs - this.#sim.now), `${way.label}part`, arriveInPart);
     return true;
   }
 

@@ -74,6 +74,8 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     const { peers, requests } = this.#episode;
     const now = cx.clock.now();
     for (const peer of peers.meet(cx.bonds).left) requests.drop(peer);
+    for (const peer of peers.bonded)
+      if (requests.arriving(peer, cx.arrivingAt?.(peer), now)) peers.slow(peer, now);
     for (const { peer } of requests.expire(now)) peers.slow(peer, now);
     this.#episode.throttle.notice(cx.ceiling, now);
     this.#appender.appendJoined(cx);
@@ -161,8 +163,10 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     this.#idleSince = busy ? null : (this.#idleSince ?? now);
 
     const recent = now - 2 * cx.timing.electionMs;
+    const isRecent = (at?: number | null): boolean => (at ?? Number.NEGATIVE_INFINITY) >= recent;
+    // A peer's reports wait behind its slow response.
     const answering = peers.bonded.filter(
-      (peer) => (peers.saidAt(peer) ?? Number.NEGATIVE_INFINITY) >= recent,
+      (peer) => isRecent(peers.saidAt(peer)) || (this.#has(peer) && isRecent(cx.arrivingAt?.(peer))),
     );
     const stuck = runs.next <= cx.ceiling && this.#isPruned(answering);
     this.#prunedSince = stuck ? (this.#prunedSince ?? now) : null;

@@ -32,7 +32,8 @@ export function takeAnswer(
     blame(episode, sender, `it answered request ${message.id}, which was not sent to it`, cx);
     return;
   }
-  const inTime = episode.requests.answered(request, cx.clock.now());
+  const bytes = message.type === 'run' ? message.frames.length : 0;
+  const inTime = episode.requests.answered(request, cx.clock.now(), bytes);
   if (message.type === 'run') {
     takeRun(episode, request, message, inTime, cx);
     return;

@@ -112,8 +112,8 @@ describe('elections', () => {
     await cluster.boot(joiner.id);
     const from = sim.now;
     expect(await sim.runUntil(() => cluster.sync(joiner.id).totals.done > 0, 60_000)).toBe(true);
-    // The catch-up lasts seven maximum election timeouts, and a single reply takes longer than one such timeout.
-    expect(sim.now - from).toBeGreaterThan(3500);
+    // The catch-up lasts more than six maximum election timeouts, and a single reply takes longer than one such timeout.
+    expect(sim.now - from).toBeGreaterThan(3000);
     await cluster.converge();
     expect(cluster.tap.countOf('pre-vote')).toBe(elections);
     for (const { group } of cluster.running) expect(group.status().term).toBe(term);

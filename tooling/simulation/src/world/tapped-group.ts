@@ -34,6 +34,7 @@ export function tappedGroup(
     message: (bond, lane, bytes) =>
       tap.arrive(bond, lane, bytes, (copy) => events.message(tapped(bond), lane, copy)),
     writable: (bond, lane) => events.writable(tapped(bond), lane),
+    arriving: (bond, lane) => events.arriving?.(tapped(bond), lane),
     objected: (bond) => events.objected?.(tapped(bond)),
     unbonded: (bond, reason) => {
       tap.unbonded?.(bond);

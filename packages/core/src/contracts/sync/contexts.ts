@@ -144,6 +144,11 @@ export interface SyncSessionContext<Machine extends AnyStateMachine, Message>
   readonly mustInstall: boolean;
   /** Returns the last known leader. During a sync session a leader is always known, though that node may have failed since. */
   leader(): PeerId;
+  /**
+   * Returns when bytes last arrived of a message from `peer` that is slow to arrive, or minus infinity. The message is a response, or holds
+   * up the responses behind it, so count a request's timeout from this time. The runtime does not call `poll` when the time changes.
+   */
+  arrivingAt?(peer: PeerId): number;
   /** The committed cursor that the session must at least reach. It never moves back. */
   readonly position: Cursor;
   /** The highest index that may be fetched from peers. It rises as leaders announce commits, and never falls. */
@@ -196,9 +201,9 @@ export interface SyncSessionContext<Machine extends AnyStateMachine, Message>
    */
   setCommitted(at: Cursor): void;
   /**
-   * Reports progress. The no-progress deadline is extended when `bytesDone` grows, or when missing entries or chunks become durable. If
-   * nothing becomes durable, reports can extend the deadline by at most twenty times the no-progress timeout. A checkpoint install has
-   * the same time limit.
+   * Reports progress. The no-progress deadline is extended when `bytesDone` grows, while a slow message arrives, or when missing entries
+   * or chunks become durable. If nothing becomes durable, the deadline is extended by at most twenty times the no-progress timeout. A
+   * checkpoint install has the same time limit.
    */
   report(progress: SyncProgress): void;
 }

@@ -41,6 +41,11 @@ export interface LinkEvents {
   opened(): void;
   /** A whole frame has arrived, with head and body in one array. The receiver owns the bytes. */
   frame(lane: Lane, bytes: Uint8Array): void;
+  /**
+   * Bytes have arrived, which may be only part of a frame. Call this before `frame` for the frames that they complete. If a link never
+   * calls it, a frame that takes long to arrive counts as silence, and its request times out.
+   */
+  arriving?(lane: Lane): void;
   /** The lane's queue has fallen below half of its limit, or to zero. Spurious calls are allowed. */
   drained(lane: Lane): void;
   /** The link has ended or failed to connect. This is the last event. */

@@ -122,6 +122,11 @@ export interface BondEvents {
   bonded(bond: Bond): void;
   /** A whole message has arrived. The receiver owns the bytes. */
   message(bond: Bond, lane: Lane, bytes: Uint8Array): void;
+  /**
+   * More bytes have arrived of a message that has held up the lane for 50 ms or longer. The message may belong to another bond of the same
+   * link. A transport that supports this event repeats it about every 50 ms, for as long as bytes of that message arrive.
+   */
+  arriving?(bond: Bond, lane: Lane): void;
   /** A lane that rejected a message has capacity again. */
   writable(bond: Bond, lane: Lane): void;
   /** The peer did not confirm a pulse (coalesced heartbeat) for this bond. Outgoing pulses no longer list the bond. */

@@ -131,6 +131,10 @@ function checkedEvents(events: BondEvents, bondOf: BondOf, guard: PluginGuard): 
       const bond = bondOf(given, 'writable');
       if (bond !== null && guard.accepts('writable', lane, LANE)) events.writable(bond, lane);
     },
+    arriving(given, lane) {
+      const bond = bondOf(given, 'arriving');
+      if (bond !== null && guard.accepts('arriving', lane, LANE)) events.arriving?.(bond, lane);
+    },
     objected(given) {
       const bond = bondOf(given, 'objected');
       if (bond !== null) events.objected?.(bond);

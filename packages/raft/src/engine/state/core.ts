@@ -132,6 +132,8 @@ export interface Core {
   electionAt: number;
   /** When this node last heard from the leader of this term. */
   leaderContactAt: number;
+  /** The first term in which a slow message held up heartbeats, and until when that is remembered. */
+  slowLink: { readonly term: Term; readonly until: number } | null;
   /** When this node last rejected a pre-vote because the candidate's log was behind. */
   rejectedPreVoteAt: number;
   bonded: Map<MemberKey, string>;
@@ -260,6 +262,7 @@ export function newCore(options: EngineOptions, recovered: Recovered, now: numbe
     role: 'follower',
     leader: null,
     electionAt: 0,
+    slowLink: null,
     // With leases on, assume that this node heard from a leader just before the restart, so that it honours that leader's lease.
     leaderContactAt: options.leaseMs > 0 ? now : Number.NEGATIVE_INFINITY,
     rejectedPreVoteAt: Number.NEGATIVE_INFINITY,

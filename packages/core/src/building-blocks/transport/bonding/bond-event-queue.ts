@@ -35,6 +35,10 @@ export class BondEventQueue {
     this.#post(() => this.#events.writable(bond, lane));
   }
 
+  arriving(bond: Bond, lane: Lane): void {
+    this.#post(() => this.#events.arriving?.(bond, lane));
+  }
+
   objected(bond: Bond): void {
     this.#post(() => this.#events.objected?.(bond));
   }

@@ -10,7 +10,7 @@ export interface Watched {
 
 /**
  * Detects links whose peer has silently disappeared. Any byte on the control lane counts as a sign of life, so a large frame on a slow link
- * is not mistaken for silence, and no pings are sent while there is traffic.
+ * is not mistaken for silence, and no pings are sent while whole frames arrive.
  */
 export class KeepAlive {
   readonly #clock: Clock;
@@ -21,6 +21,7 @@ export class KeepAlive {
   #received = 0;
   #lastReceivedAt = 0;
   #tickedAt = 0;
+  #isFrameArriving = false;
 
   constructor(clock: Clock, limits: BondLimits, link: Watched) {
     this.#clock = clock;
@@ -43,6 +44,11 @@ export class KeepAlive {
       this.#probe = null;
       if (this.#link.received() === before) this.#link.dead(this.#limits.probeMs);
     });
+  }
+
+  /** Records that a slow frame is arriving on the control lane. The peer's pings wait behind it, so the peer needs a sign of life unasked. */
+  frameIsArriving(): void {
+    this.#isFrameArriving = true;
   }
 
   stop(): void {
@@ -68,7 +74,8 @@ export class KeepAlive {
       this.#link.dead(silent);
       return;
     }
-    if (silent >= this.#limits.pingMs) this.#link.ping();
+    if (silent >= this.#limits.pingMs || this.#isFrameArriving) this.#link.ping();
+    this.#isFrameArriving = false;
     this.#schedule();
   }
 }

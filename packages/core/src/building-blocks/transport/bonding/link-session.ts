@@ -25,6 +25,8 @@ const PING = recordHead(RecordKind.ping, 0);
 const PONG = recordHead(RecordKind.pong, 0);
 const PULSE = recordHead(RecordKind.pulse, 0);
 const PULSE_ANSWER = recordHead(RecordKind.pulseAnswer, 0);
+/** A frame that takes this long to arrive is reported to the bonds, and then again at this interval. */
+const SLOW_FRAME_MS = 50;
 
 /** Manages the channels of one link, and dispatches its frames. */
 export class LinkSession implements LinkEvents, ChannelHost {
@@ -39,6 +41,8 @@ export class LinkSession implements LinkEvents, ChannelHost {
    * may have thousands of bonds.
    */
   readonly #crowded = new Set<BondChannel>();
+  /** When each lane's incomplete frame began to arrive or was last reported. Null between frames. */
+  readonly #arrivingSince: Record<Lane, number | null> = { control: null, bulk: null };
   #link: Link | null = null;
   #unguardedLink: Link | null = null;
   #hasLinkFailed = false;
@@ -164,8 +168,20 @@ export class LinkSession implements LinkEvents, ChannelHost {
     this.#settle();
   }
 
+  arriving(lane: Lane): void {
+    if (this.#phase !== 'open' || !this.#proven) return;
+    const now = this.board.parts.clock.now();
+    this.#arrivingSince[lane] ??= now;
+    if (now - this.#arrivingSince[lane] < SLOW_FRAME_MS) return;
+    this.#arrivingSince[lane] = now;
+    if (lane === 'control') this.#keepAlive.frameIsArriving();
+    for (const channel of this.#channels.values())
+      if ('bond' in channel) channel.group.line.arriving(channel.bond, lane);
+  }
+
   frame(lane: Lane, bytes: Uint8Array): void {
     if (this.#phase !== 'open') return;
+    this.#arrivingSince[lane] = null;
     try {
       this.#take(lane, bytes);
     } catch (error) {
