@@ -47,6 +47,7 @@ export class Replica<C, Q, R> {
     if (cacheBytes === undefined && !machine.needsPaging) return;
     this.#checkpoints = new Checkpoints(cacheBytes ?? CACHE_BYTES);
     machine.views = this.#checkpoints.views;
+    if (!machine.needsPaging) machine.views.setInitialState(this.capture());
     this.open(null, this.version);
   }
 

@@ -117,7 +117,7 @@ export function* loadSteps(
   }
 }
 
-/** Opens the empty view. It requires paging. @throws SmaltiError `MACHINE_FAILED`. */
+/** Opens the view of the initial state. It requires paging. @throws SmaltiError `MACHINE_FAILED`. */
 export function initialState({
   machine,
   views,
@@ -127,11 +127,18 @@ export function initialState({
   const [title, version] = ['the initial state', versionsOf(machine).oldest];
   const view = views.open(null, isRepair?.());
   const opened = openSnapshot(view, version, machine, views, title);
+  const snapshot = opened ?? emptySnapshot(version, machine, title);
+  try {
+    if (opened === null && view.length > 0) snapshot.append(view.items(0, view.length));
+  } catch (error) {
+    snapshot.release();
+    throw machineError(`cannot load ${title}: append of the state machine's snapshot`, error);
+  }
   return {
     anchor: { at: ORIGIN },
     root: null,
     sessions: new SessionTable(),
-    machine: opened ?? emptySnapshot(version, machine, title),
+    machine: snapshot,
     paged: { view, isOpened: opened !== null },
   };
 }

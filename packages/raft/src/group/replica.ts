@@ -18,6 +18,7 @@ import { awaitVotersMs } from '../engine/timing.ts';
 import type { GenesisEntry } from '../founding/bootstrap.ts';
 import { Applier } from '../machine/applier.ts';
 import { CommandSkipper } from '../machine/command-skipper.ts';
+import { recordInitialItems } from '../machine/machine-calls.ts';
 import { SkipsInLog } from '../machine/skips-in-log.ts';
 import { Ticker } from '../machine/ticker.ts';
 import { VersionRaiser } from '../machine/version-raiser.ts';
@@ -366,6 +367,7 @@ export class Replica implements ReplicaComponents {
    */
   begin(restored: Restored): void {
     const { options, platform } = this.#group;
+    if (options.log.base.index === 0) recordInitialItems(options.machine, platform.logger);
     if (restored.type !== 'log') this.applier.pause();
     if (restored.type === 'checkpoint') {
       // Everything in the checkpoint is committed, even if the log's commit index is lower.

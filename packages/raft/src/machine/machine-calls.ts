@@ -88,6 +88,18 @@ export function installChecked(
   throw new SmaltiError('MACHINE_FAILED', text, { details: { installed, stored } });
 }
 
+/** With paging, records the items with which a machine was created, for every replay from the first entry. Call it before any install. */
+export function recordInitialItems(machine: AnyCheckedMachine, logger: Logger): void {
+  if (machine.views === null || machine.needsPaging || !isSnapshotStateMachine(machine)) return;
+  try {
+    machine.views.setInitialState(machine.createSnapshot(machine.oldestVersion));
+  } catch (error) {
+    // A machine that was written for paging alone may have no state before its first view.
+    const { message } = machineError(`createSnapshot of ${machine.descriptor.name}`, error);
+    logger.warn(`cannot read the initial state, so it counts as empty: ${message}`);
+  }
+}
+
 /** Returns null if no snapshot can be taken now. That may pass, as a full disk does, and says nothing about the state. */
 function countItems(machine: AnyCheckedMachine, version: number, logger: Logger): number | null {
   let snapshot: Snapshot | undefined;

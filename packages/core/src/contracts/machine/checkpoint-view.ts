@@ -24,7 +24,7 @@ export interface ItemChange {
  * machine catches the error, and repairs the state.
  */
 export interface CheckpointView {
-  /** The checkpoint's root hash, or null for the empty state with which a group starts. */
+  /** The checkpoint's root hash, or null for an empty initial state. An initial state with items has a root that no checkpoint has. */
   readonly root: ChunkName | null;
   /** The number of items. */
   readonly length: number;

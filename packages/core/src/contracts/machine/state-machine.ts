@@ -275,7 +275,8 @@ export interface SnapshotStateMachine<Command, Query, Result> extends StateMachi
   readonly overlayBytes?: number;
   /**
    * True if the state outlasts the process, so that a replay without paging would apply commands twice. A node without paging refuses to
-   * start. If the items of such a machine's snapshot throw, or are invalid, its state is rebuilt from a checkpoint.
+   * start. If the items of such a machine's snapshot throw, or are invalid, its state is rebuilt from a checkpoint. Its initial state
+   * is the empty view, because the runtime cannot tell initial items from those that an earlier process has left.
    */
   readonly needsPaging?: boolean;
 }

@@ -7,10 +7,11 @@ import { type StoredBase, StoredSpan } from '../../building-blocks/checkpoint/un
 import { openRoot } from '../../building-blocks/checkpoint/verify.ts';
 import { describeType, isBytes } from '../../building-blocks/validation/returned-values.ts';
 import type { CheckpointView, ItemChange, KeyPosition } from '../../contracts/machine/checkpoint-view.ts';
-import type { SnapshotItem, SnapshotSpan } from '../../contracts/machine/state-machine.ts';
+import type { Snapshot, SnapshotItem, SnapshotSpan } from '../../contracts/machine/state-machine.ts';
 import type { ChunkName, SnapshotLease, SnapshotStore } from '../../contracts/storage/snapshot-store.ts';
 import type { Hasher } from '../../ports/hasher.ts';
 import { ChunkCache } from './chunk-cache.ts';
+import { copyItem, InitialView } from './initial-view.ts';
 import { StoredSubtree } from './stored-subtree.ts';
 import { type ChunkSource, type NodeRef, StoredTree } from './stored-tree.ts';
 import { changesBetween } from './tree-changes.ts';
@@ -39,6 +40,7 @@ export class CheckpointViews {
   format: CheckpointFormat | null = null;
   readonly #deps: CheckpointViewsDeps;
   readonly #source: ChunkSource;
+  #initialItems: readonly SnapshotItem[] = [];
   readonly #open = new Set<StoredView>();
   #damage: DamagedChunk | null = null;
   #coldReads = 0;
@@ -77,13 +79,23 @@ export class CheckpointViews {
     this.onDamage();
   }
 
+  /** Copies the items of a new state machine's snapshot as the initial state, which is otherwise empty. It releases the snapshot. */
+  setInitialState(snapshot: Snapshot): void {
+    try {
+      if (snapshot.length > 0) this.#initialItems = snapshot.items(0, snapshot.length).map(copyItem);
+    } finally {
+      snapshot.release();
+    }
+  }
+
   /**
-   * Opens a view of a checkpoint, or of the empty state if it is null. The view reads nothing yet, and leases the checkpoint until it is
+   * Opens a view of a checkpoint, or of the initial state if it is null. The view reads nothing yet, and leases the checkpoint until it is
    * released.
    *
    * @param isRepair true if `changesSince` must return null, as it does while there is damage.
    */
   open(checkpoint: StoredCheckpoint | null, isRepair = false): CheckpointView {
+    if (checkpoint === null && this.#initialItems.length > 0) return new InitialView(this.#initialItems);
     const view: StoredView = new StoredView(checkpoint, this.#treeOf(checkpoint?.root ?? null), {
       lease: (root) => this.#deps.store.lease(root, Number.MAX_SAFE_INTEGER),
       earlier: isRepair || this.#damage !== null ? () => null : (root) => this.#earlier(root),
