@@ -23,8 +23,14 @@ const MAX_WAITING_BYTES = 256 * 1024 * 1024;
 const CALL_BYTES = 512;
 /** `flush` ends when no call has succeeded for this long, which is enough for an election. */
 const MAX_FLUSH_IDLE_MS = 2_500;
-/** The client switches to another node if a lease renewal is not answered within this fraction of the renewal's timeout. */
+/** While a lease renewal is pending, the client leaves a node that is silent for this fraction of the renewal's timeout. */
 const RENEWAL_FAILOVER_SHARE = 1 / 5;
+/** Each node gets this fraction of a renewal's timeout, even if it answers pings. So one renewal moves the client at most twice. */
+const RENEWAL_OVERDUE_SHARE = 1 / 3;
+/** A node gets at least this long for a renewal, besides the round trip. */
+const MIN_RENEWAL_WAIT_MS = 100;
+/** A write of this size can hold up a renewal on a slow line. */
+const LARGE_WRITE_BYTES = 32 * 1024;
 
 /**
  * A `write` gets a sequence number in the client session. Writes and `strong` reads are sent in call order. A `weak` read and a lease
@@ -58,6 +64,8 @@ interface Call {
   readonly timeoutMs: number | undefined;
   readonly resolve: (answered: Answered) => void;
   readonly reject: (error: unknown) => void;
+  /** When a renewal was last sent, or a write was last resent; otherwise infinite. */
+  sentAt: number;
   timer: Timer | null;
   unlisten: (() => void) | null;
   state: 'waiting' | 'sent' | 'settled';
@@ -146,7 +154,7 @@ export class Calls {
     return this.#open.size > 0 || this.#sent.size > 0;
   }
 
-  /** How long a pending lease renewal may go unanswered before the client tries another node; infinite if no renewal is pending. */
+  /** How long the node may be silent while a lease renewal is pending; infinite if no renewal is pending. */
   get renewalFailoverMs(): number {
     let failoverMs = Number.POSITIVE_INFINITY;
     if (this.#renewals.inFlight === 0) return failoverMs;
@@ -154,6 +162,29 @@ export class Calls {
       if (spec.kind === 'renewal' && !isSettled)
         failoverMs = Math.min(failoverMs, timeoutMs * RENEWAL_FAILOVER_SHARE);
     return failoverMs;
+  }
+
+  /** True if a pending lease renewal should be tried on another node. */
+  get isRenewalOverdue(): boolean {
+    if (this.#renewals.inFlight === 0) return false;
+    const { clock, link } = this.#deps;
+    let uploadSince = Number.POSITIVE_INFINITY;
+    for (const {
+      spec,
+      isSettled,
+      calledAt,
+      sentAt,
+      timeoutMs = DEFAULT_CALL_TIMEOUT_MS,
+    } of this.#sent.values()) {
+      if (isSettled) continue;
+      if (spec.kind === 'write' && spec.payload.length >= LARGE_WRITE_BYTES)
+        uploadSince = Math.min(uploadSince, sentAt);
+      // A slow upload would never finish if each new renewal restarted it.
+      if (spec.kind !== 'renewal' || calledAt > uploadSince) continue;
+      const waitMs = Math.max(timeoutMs * RENEWAL_OVERDUE_SHARE, link.roundTripMs + MIN_RENEWAL_WAIT_MS);
+      if (clock.now() >= Math.max(sentAt, link.slowFrameAt) + waitMs) return true;
+    }
+    return false;
   }
 
   call(spec: CallSpec, { signal, timeoutMs }: CallOptions = {}): Promise<Answered> {
@@ -169,6 +200,7 @@ export class Calls {
         timeoutMs,
         resolve,
         reject,
+        sentAt: Number.POSITIVE_INFINITY,
         timer: null,
         unlisten: null,
         state: 'waiting',
@@ -204,9 +236,15 @@ export class Calls {
     if (this.#session !== null) link.send({ goodbye: true });
   }
 
+  /** Must be called first on a new connection, so that no renewal waits behind megabytes of writes or mirrors. */
+  resendRenewals(): void {
+    for (const call of this.#sent.values()) if (call.lane === this.#renewals) this.#transmit(call, false);
+    this.#pump(this.#renewals);
+  }
+
   connected(): void {
     if (this.#session !== null) this.#deps.link.send({ resumeSession: this.#session.secret });
-    for (const call of this.#sent.values()) this.#transmit(call, false);
+    for (const call of this.#sent.values()) if (call.lane !== this.#renewals) this.#transmit(call, false);
     this.pump();
   }
 
@@ -345,16 +383,17 @@ export class Calls {
     const { kind, payload, request } = spec;
     const { link } = this.#deps;
     if (kind === 'write') {
+      if (!first) call.sentAt = this.#deps.clock.now();
       const through = (this.#session?.writes.at(0)?.sequence ?? sequence) - 1;
       const write = call.isSettled
         ? { sequence, through, fill: true }
         : { sequence, through, first, command: payload };
       link.send({ id, write }, payload.length);
+    } else if (kind === 'renewal') {
+      call.sentAt = this.#deps.clock.now();
+      link.send({ id, write: { command: payload } }, payload.length);
     } else {
-      link.send(
-        kind === 'renewal' ? { id, write: { command: payload } } : { id, ...request },
-        payload.length,
-      );
+      link.send({ id, ...request }, payload.length);
     }
   }
 
@@ -401,9 +440,9 @@ export class Calls {
     }
     const outcome = outcomeOf(call);
     const after = `timed out after ${Math.round(clock.now() - call.calledAt)} ms`;
-    const hint = link.hasLeader
+    const hint = link.isServed
       ? ''
-      : ', which has no leader or is catching up: check that a majority of the nodes is running';
+      : ', which has no leader, is catching up or is stalled: check that a majority of the nodes is running, and see smalti status';
     const cause = link.isUp ? `waiting for ${link.url}${hint}` : `without a connection (${link.trouble})`;
     const code = outcome === 'unknown' ? 'UNKNOWN_OUTCOME' : link.isUp ? 'TIMEOUT' : 'OFFLINE';
     const text = `${after} ${cause}${outcome === 'unknown' ? '; the write may still be applied' : ''}`;

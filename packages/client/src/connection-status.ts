@@ -6,7 +6,7 @@ import type { ClientPlatform } from './platform.ts';
 export interface ConnectionStatus {
   /**
    * - `connected`: the client's node leads or follows a leader.
-   * - `no-leader`: the client's node has no leader, so writes wait, and watches and mirrors may be stale.
+   * - `no-leader`: the client's node has no leader, is catching up or is stalled, so writes wait, and watches and mirrors may be stale.
    * - `reconnecting`: the client has no node, and keeps trying.
    * - `failed`: the client has given up, and `closed`: `close()` was called. These two are final.
    */
@@ -66,7 +66,8 @@ export class StatusReporter {
     this.#outage ??= { since: now, warnAt: now + OUTAGE_WARNING_MS };
     if (now < this.#outage.warnAt) return;
     this.#outage.warnAt = now + REPEAT_WARNING_MS;
-    const why = state === 'no-leader' ? `${this.#link.url}: the node has no leader` : this.#link.trouble;
+    const why =
+      state === 'no-leader' ? `${this.#link.url}: the node has no leader or is stalled` : this.#link.trouble;
     logger.warn(
       `the client has been cut off from the cluster for ${Math.round(now - this.#outage.since)} ms, and keeps trying; its watches and mirrors may be stale (${why})`,
       {},
@@ -87,5 +88,5 @@ function statusOf(link: Link): ConnectionStatus {
     return code === 'GROUP_CLOSED' ? { state: 'closed', reason: null } : { state: 'failed', reason: message };
   }
   if (!link.isUp) return { state: 'reconnecting', reason: link.trouble };
-  return { state: link.hasLeader ? 'connected' : 'no-leader', reason: null };
+  return { state: link.isServed ? 'connected' : 'no-leader', reason: null };
 }

@@ -45,6 +45,7 @@ export class Connection {
         this.status.update();
       },
       vigilance: () => this.#vigilance(),
+      isRenewalOverdue: () => this.#calls.isRenewalOverdue,
     });
     this.platform = platform;
     this.link = link;
@@ -155,6 +156,7 @@ export class Connection {
   }
 
   #connected(): void {
+    this.#calls.resendRenewals();
     this.subscriptions.connected();
     this.#calls.connected();
     this.#planRenewal(this.link.welcome);

@@ -30,7 +30,7 @@ export class Credentials {
   #replacement: string | null = null;
   /** A ticket that the next hello message presents instead of the usual choice. */
   #next: string | null = null;
-  /** The ticket that was sent in the last hello message. */
+  /** The ticket that was sent in the last hello message, or that a node has accepted since. */
   #presented = '';
   /** Sends the hello message of the socket that waits for the ticket function. */
   #waiting: ((ticket: string) => void) | null = null;
@@ -41,6 +41,11 @@ export class Credentials {
     this.#clock = continuous(platform.clock);
     this.fetcher = typeof source === 'function' ? new TicketFetcher(platform, source) : null;
     this.#current = typeof source === 'function' ? null : source.trim();
+  }
+
+  /** The ticket of the open connection. */
+  get current(): string {
+    return this.#current ?? '';
   }
 
   get isWaiting(): boolean {
@@ -99,6 +104,7 @@ export class Credentials {
     this.#acceptances++;
     if (ticket !== this.#current) this.fetcher?.abandon();
     this.#current = ticket;
+    this.#presented = ticket;
     this.#isDenied = false;
     this.#next = null;
     this.withdraw(ticket);

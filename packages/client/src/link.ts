@@ -1,7 +1,9 @@
 import { backoffMs, SmaltiError, type Timer, withJitter } from '@smalti/core';
 import { Credentials, type TicketSource } from './credentials.ts';
-import type { ClientPlatform, ClientSocket } from './platform.ts';
+import { type Candidate, NodeSearch } from './node-search.ts';
+import type { ClientPlatform, ClientSocket, SocketEvents } from './platform.ts';
 import {
+  canServe,
   decodeNodeFrame,
   encodeClientFrame,
   errorOf,
@@ -24,7 +26,7 @@ export interface LinkOptions {
 export interface LivenessTimeouts {
   /** The link pings a node that has been silent for this long. */
   readonly pingMs: number;
-  /** The link switches to another node if the current node has not answered a ping, or has had no leader, for this long. */
+  /** The link switches to another node if the current node has not answered a ping, or has been unable to serve, for this long. */
   readonly failoverMs: number;
 }
 
@@ -43,6 +45,8 @@ export interface LinkEvents {
   /** Is called at intervals of at most `pingMs`, also while the link is down. */
   tick(): void;
   vigilance(): LivenessTimeouts;
+  /** Returns true if a lease renewal should be tried on another node, because it has had no answer for too long. */
+  isRenewalOverdue(): boolean;
 }
 
 /** The time limit for opening a socket and receiving the node's welcome message. */
@@ -67,7 +71,8 @@ const NOT_OPENED =
 const REQUEST_BYTES = 48;
 
 /**
- * The connection to one node at a time. It moves to the next address when its node fails, is silent or has no leader.
+ * The connection to one node at a time. It moves to the next address when its node fails or is silent. It leaves a node that answers
+ * but cannot serve only once it has found a better one, because weak reads and topics may still work there.
  * A single address is dialled again, because it may be a balancer.
  */
 export class Link {
@@ -81,18 +86,21 @@ export class Link {
   machineVersion = 0;
   /** The welcome message from the current node; null while there is none. */
   welcome: Welcome | null = null;
-  /** The time of the last frame that was received from an online node. */
+  /** The time of the last frame that was received from a node that could serve. */
   confirmedAt = Number.NEGATIVE_INFINITY;
   /** The last time at which a part of a slow frame arrived. Replies that wait behind that frame are not overdue. */
   slowFrameAt = Number.NEGATIVE_INFINITY;
   /** Why the last connection or attempt ended; null while the link is up. */
   lastError: Error | null = null;
+  /** The round trip of the last handshake. */
+  roundTripMs = 0;
   readonly credentials: Credentials;
   readonly #platform: ClientPlatform;
   readonly #options: LinkOptions;
   readonly #events: LinkEvents;
   readonly #end = new AbortController();
   readonly #refusals: Refusals;
+  readonly #search: NodeSearch;
   /** The last error of each address, since the link was last up. */
   readonly #errors = new Map<string, Error>();
   #socket: ClientSocket | null = null;
@@ -103,6 +111,7 @@ export class Link {
   #timeOffset: number | null = null;
   #outbox: OutgoingRequest[] = [];
   #outboxBytes = 0;
+  /** Counts the connections and attempts that have ended since a node last reported that it can serve. */
   #failures = 0;
   /** Counts the failures of the ticket function since the link was last up. */
   #ticketFailures = 0;
@@ -114,7 +123,7 @@ export class Link {
   #silentMs = 0;
   /** The time between the last two ticks; 0 if the later one has sent the ping. */
   #lastGapMs = 0;
-  /** Since when the node has had no leader; null while it has one. */
+  /** Since when the node has been unable to serve; null while it can. */
   #offlineSince: number | null = null;
   /** When the first part of the incoming frame arrived; null between frames. */
   #frameSince: number | null = null;
@@ -132,6 +141,7 @@ export class Link {
     this.#events = events;
     this.credentials = new Credentials(platform, options.ticket);
     this.#refusals = new Refusals(options.urls.length);
+    this.#search = new NodeSearch(platform, options.urls);
     this.#urlAt = Math.floor(platform.random.next() * options.urls.length);
   }
 
@@ -144,7 +154,7 @@ export class Link {
     return this.welcome !== null;
   }
 
-  get hasLeader(): boolean {
+  get isServed(): boolean {
     return this.isUp && this.#offlineSince === null;
   }
 
@@ -251,12 +261,23 @@ export class Link {
     this.#outbox = [];
     this.#outboxBytes = 0;
     this.#frameSince = null;
+    this.#search.stop();
     this.credentials.stopWaiting();
     socket?.close();
     if (wasUp) this.#events.disconnected();
   }
 
   #dial(): void {
+    this.#limitHandshake();
+    try {
+      this.#socket = this.#platform.dial(this.url, this.#socketEvents());
+    } catch (error) {
+      this.drop(String(error));
+    }
+  }
+
+  /** Returns the callbacks for a new socket. They do nothing once the link has given that socket up. */
+  #socketEvents(): SocketEvents {
     const epoch = this.#epoch;
     const current =
       <Given extends unknown[]>(handle: (...given: Given) => void) =>
@@ -265,32 +286,26 @@ export class Link {
       };
     const dialledAt = this.#platform.clock.now();
     let isOpen = false;
-    this.#limitHandshake();
-    try {
-      this.#socket = this.#platform.dial(this.url, {
-        opened: current(() => {
-          isOpen = true;
-          this.#openingMs = this.#platform.clock.now() - dialledAt;
-          this.credentials.present(
-            (ticket) => this.#greet(ticket),
-            // This never ends the client, because an issuer that is down cannot be told from a user who is signed out.
-            (cause) => this.drop(new Error(`the ticket could not be fetched: ${cause}`, { cause })),
-          );
-          const { waitMs } = this.credentials;
-          if (waitMs > 0) this.#limitHandshake(waitMs);
-        }),
-        receiving: current(() => this.#receivePart()),
-        received: current((bytes) => this.#receive(bytes)),
-        closed: current((error?: Error) => {
-          if (this.isUp) this.drop('the connection was lost');
-          else if (this.credentials.isWaiting) this.drop(NO_TICKET);
-          else
-            this.drop(error ?? (isOpen ? 'the connection was closed before the node answered' : NOT_OPENED));
-        }),
-      });
-    } catch (error) {
-      this.drop(String(error));
-    }
+    return {
+      opened: current(() => {
+        isOpen = true;
+        this.#openingMs = this.#platform.clock.now() - dialledAt;
+        this.credentials.present(
+          (ticket) => this.#greet(ticket),
+          // This never ends the client, because an issuer that is down cannot be told from a user who is signed out.
+          (cause) => this.drop(new Error(`the ticket could not be fetched: ${cause}`, { cause })),
+        );
+        const { waitMs } = this.credentials;
+        if (waitMs > 0) this.#limitHandshake(waitMs);
+      }),
+      receiving: current(() => this.#receivePart()),
+      received: current((bytes) => this.#receive(bytes)),
+      closed: current((error?: Error) => {
+        if (this.isUp) this.drop('the connection was lost');
+        else if (this.credentials.isWaiting) this.drop(NO_TICKET);
+        else this.drop(error ?? (isOpen ? 'the connection was closed before the node answered' : NOT_OPENED));
+      }),
+    };
   }
 
   /** Starts the time limit for one step of the handshake: opening the socket, getting a ticket, or receiving the welcome message. */
@@ -302,10 +317,14 @@ export class Link {
   #greet(ticket: string): void {
     this.#greetedAt = this.#platform.clock.now();
     this.#limitHandshake();
+    this.#socket?.send(this.#hello(ticket));
+  }
+
+  #hello(ticket: string): Uint8Array {
     const { password = '', machine = '' } = this.#options;
     const versions = { minVersion: PROTOCOL_VERSION, maxVersion: PROTOCOL_VERSION };
     const hello = { ...versions, password, ticket, machine, cluster: this.cluster, seen: this.seen };
-    this.#socket?.send(encodeClientFrame([{ hello }]));
+    return encodeClientFrame([{ hello }]);
   }
 
   #flush(): void {
@@ -326,6 +345,9 @@ export class Link {
 
   #receive(bytes: Uint8Array): void {
     this.#frameSince = null;
+    // A slow line delays both steps. One step alone is also delayed by a blocked event loop, or by a node that is catching up.
+    if (!this.isUp)
+      this.roundTripMs = Math.min(this.#openingMs, this.#platform.clock.now() - this.#greetedAt);
     try {
       this.#handle(decodeNodeFrame(bytes));
     } catch (error) {
@@ -351,8 +373,11 @@ export class Link {
     this.machineVersion = Math.max(this.machineVersion, frame.machineVersion);
     if (frame.time > 0) this.#timeOffset = frame.time - now;
     this.leadMs = frame.leadMs;
-    if (frame.online) this.confirmedAt = now;
-    this.#offlineSince = frame.online ? null : wasUp ? (this.#offlineSince ?? now) : now;
+    if (canServe(frame)) {
+      this.confirmedAt = now;
+      this.#failures = 0;
+    }
+    this.#offlineSince = canServe(frame) ? null : wasUp ? (this.#offlineSince ?? now) : now;
     const isPong = this.#isPinged && frame.replies.length === 0;
     this.#silentMs = 0;
     this.#isPinged = false;
@@ -376,11 +401,8 @@ export class Link {
     this.welcome = welcome;
     this.credentials.accepted();
     this.cluster = welcome.cluster;
-    // A slow line delays both steps. One step alone is also delayed by a blocked event loop, or by a node that is catching up.
-    const roundTripMs = Math.min(this.#openingMs, this.#platform.clock.now() - this.#greetedAt);
-    this.#minSlowness = Math.min(MAX_SLOWNESS, Math.max(1, roundTripMs / USUAL_ROUND_TRIP_MS));
+    this.#minSlowness = Math.min(MAX_SLOWNESS, Math.max(1, this.roundTripMs / USUAL_ROUND_TRIP_MS));
     this.#slowness = Math.max(this.#slowness, this.#minSlowness);
-    this.#failures = 0;
     this.#ticketFailures = 0;
     this.lastError = null;
     this.#errors.clear();
@@ -407,14 +429,15 @@ export class Link {
     this.#ticker?.cancel();
     this.#tickMs = Math.min(MAX_TICK_MS, this.#events.vigilance().pingMs);
     this.#ticker = clock.setTimer(this.#tickMs, () => {
-      if (this.isUp) this.#watch(clock.now(), Math.max(this.#tickMs, clock.now() - scheduledAt));
+      if (this.isUp) this.#watch(Math.max(this.#tickMs, clock.now() - scheduledAt));
+      if (this.isUp) this.#searchIfNeeded();
       this.#events.tick();
       if (!this.ended.aborted) this.#scheduleTick();
     });
   }
 
   /** @param gapMs the time since the last tick, which can be a minute in a hidden tab. */
-  #watch(now: number, gapMs: number): void {
+  #watch(gapMs: number): void {
     const { pingMs, failoverMs } = this.#events.vigilance();
     // After one late tick, the answer may be waiting to be read, because the event loop was blocked. So a delay counts against the node
     // only if the previous tick had it too.
@@ -422,12 +445,62 @@ export class Link {
     this.#lastGapMs = this.#isPinged ? gapMs : 0;
     if (this.#isPinged) {
       if (this.#silentMs >= failoverMs * this.#slowness) /* mark: drops-silent-node */ this.#dropSilent();
-    } else if (this.#offlineSince !== null && now - this.#offlineSince >= failoverMs + pingMs) {
-      /* mark: drops-leaderless-node */ this.drop('the node has no leader or is catching up');
     } else if (this.#silentMs >= (this.#offlineSince === null ? pingMs : 0)) {
       this.#isPinged = true;
       this.#silentMs = 0;
       this.send({ ping: true });
     }
+  }
+
+  /** Returns true if the node has been unable to serve for longer than an election takes, or if a lease is at risk. */
+  #shouldLeave(): boolean {
+    const { pingMs, failoverMs } = this.#events.vigilance();
+    const offlineMs = this.#offlineSince === null ? 0 : this.#platform.clock.now() - this.#offlineSince;
+    const staysOffline = offlineMs >= failoverMs + pingMs;
+    return this.#events.isRenewalOverdue() || /* mark: drops-leaderless-node */ staysOffline;
+  }
+
+  #searchIfNeeded(): void {
+    if (!this.#shouldLeave()) {
+      // The timeouts change with the client's calls, which must not restart the search.
+      if (this.isServed) this.#search.stop();
+      return;
+    }
+    const { pingMs, failoverMs } = this.#events.vigilance();
+    const ticket = this.credentials.current;
+    this.#search.advance({
+      urlAt: this.#urlAt,
+      hello: this.#hello(ticket),
+      timeoutMs: 2 * HELLO_MS * this.#slowness,
+      intervalMs: failoverMs + pingMs,
+      adopt: (candidate) =>
+        ticket === this.credentials.current && this.#isBetter(candidate) ? this.#moveTo(candidate) : null,
+      denied: () => {
+        // Only a full reconnect asks the ticket function for a ticket that the other nodes may accept.
+        if (this.credentials.fetcher !== null)
+          this.drop('the node cannot serve, and the next needs a new ticket');
+      },
+    });
+  }
+
+  #isBetter({ urlAt, frame }: Candidate): boolean {
+    if (!this.isServed) return true;
+    // The same address may lead to the same node, which has not noticed yet that it is stalled.
+    return this.#events.isRenewalOverdue() && (urlAt !== this.#urlAt || frame.applied > this.seen);
+  }
+
+  #moveTo({ urlAt, socket, frame, roundTripMs }: Candidate): SocketEvents | null {
+    this.#hangUp();
+    this.#urlAt = urlAt;
+    // The old node has advanced during the probe. A new hello message makes the next node wait for that index.
+    if (frame.applied < this.seen) {
+      this.#dial();
+      return null;
+    }
+    const events = this.#socketEvents();
+    this.#socket = socket;
+    this.roundTripMs = roundTripMs;
+    this.#handle(frame);
+    return events;
   }
 }

@@ -134,9 +134,9 @@ it('fails a repeated read if the client session ends before the connection does'
   const failure = failureOf(new SmaltiError('SESSION_UNKNOWN', 'evicted', { outcome: 'unknown' }));
   let reads = 0;
   const { respond } = nodes;
-  nodes.respond = (request) => {
+  nodes.respond = (request, url) => {
     if (request.read != null) return ++reads > 1 ? { answer } : undefined;
-    return request.write != null ? { failure } : respond(request);
+    return request.write != null ? { failure } : respond(request, url);
   };
   const cell = nodes.client.cell('read');
   const ends = Promise.all([endOf(cell.get()), endOf(cell.set(1))]);

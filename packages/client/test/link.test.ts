@@ -125,7 +125,7 @@ describe('the status of the connection', () => {
     await advance(10_000);
     await client.close();
     await advance(0);
-    expect(states).toEqual(['no-leader', 'reconnecting', 'connected', 'closed']);
+    expect(states).toEqual(['no-leader', 'connected', 'closed']);
     expect([removed.mock.calls, nodes.warnings, vi.getTimerCount()]).toEqual([[], [], 0]);
   });
 

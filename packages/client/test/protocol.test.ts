@@ -137,3 +137,8 @@ it('tells apart short strings that differ only in the middle', () => {
   const value = [{ abc: 'axc', axc: 'abc' }, 'a', '', 'abc', 'ab\xff', 'abcc'];
   expect(decodePlain(encodePlain(value))).toEqual(value);
 });
+
+it('reads the report of a stall as release 0.6.0 writes it, and assumes none from older nodes', () => {
+  expect(decodeNodeFrame(Uint8Array.of(0x20, 1, 0x48, 1))).toMatchObject({ online: true, stalled: true });
+  expect(decodeNodeFrame(Uint8Array.of(0x20, 1))).toMatchObject({ online: true, stalled: false });
+});

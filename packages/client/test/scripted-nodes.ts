@@ -24,9 +24,15 @@ export class ScriptedNodes {
   /** Returns the error with which a node answers a hello; undefined accepts the client. */
   judge: (hello: Hello, url: string) => ErrorCode | undefined = () => undefined;
   /** Returns the reply to any other request, if there is one. By default only a request for a client session gets one. */
-  respond: (request: Request) => OutgoingReply | undefined = grantSession;
+  respond: (request: Request, url: string) => OutgoingReply | undefined = grantSession;
   isReachable: (url: string) => boolean = () => true;
-  hasLeader: (connection: number) => boolean = () => true;
+  hasLeader: (connection: number, url: string) => boolean = () => true;
+  applied: (connection: number) => number = () => 0;
+  /** The addresses at which a connection attempt gets no answer at all. */
+  readonly blackHoles = new Set<string>();
+  /** The numbers of the connections that the client has not closed, counted from 1. */
+  readonly openSockets = new Set<number>();
+  isStalled: (url: string) => boolean = () => false;
   isSilent = false;
   roundTripMs = 2;
   ticketLifeMs = 0;
@@ -87,7 +93,12 @@ export class ScriptedNodes {
   #dial(url: string, events: SocketEvents) {
     const number = this.sockets.push(events);
     const reply = (...replies: OutgoingReply[]): void => {
-      const frame = encodeNodeFrame({ replies, online: this.hasLeader(number) }).slice();
+      const frame = encodeNodeFrame({
+        replies,
+        online: this.hasLeader(number, url),
+        stalled: this.isStalled(url),
+        applied: this.applied(number),
+      }).slice();
       if (!this.isSilent) setTimeout(() => events.received(frame), this.roundTripMs);
     };
     const welcome = () => ({
@@ -120,12 +131,17 @@ export class ScriptedNodes {
         reply();
       } else if (renew != null) validate(id, renew);
       else {
-        const response = this.respond(request);
+        const response = this.respond(request, url);
         if (response !== undefined) reply({ id, ...response });
       }
       return true;
     };
-    setTimeout(() => (this.isReachable(url) ? events.opened() : events.closed()), this.roundTripMs);
-    return { send: (bytes: Uint8Array) => decodeClientFrame(bytes.slice(), serve), close() {} };
+    this.openSockets.add(number);
+    if (!this.blackHoles.has(url))
+      setTimeout(() => (this.isReachable(url) ? events.opened() : events.closed()), this.roundTripMs);
+    return {
+      send: (bytes: Uint8Array) => decodeClientFrame(bytes.slice(), serve),
+      close: () => void this.openSockets.delete(number),
+    };
   }
 }

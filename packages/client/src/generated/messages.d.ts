@@ -773,6 +773,9 @@ export namespace smalti {
                 /** NodeFrame diverged. */
                 diverged: boolean;
 
+                /** NodeFrame stalled. */
+                stalled: boolean;
+
                 /**
                  * Creates a new NodeFrame instance using the specified properties.
                  * @param [properties] Properties to set
@@ -829,6 +832,9 @@ export namespace smalti {
                     /** NodeFrame diverged */
                     diverged?: (boolean|null);
 
+                    /** NodeFrame stalled */
+                    stalled?: (boolean|null);
+
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];
                 }
@@ -843,6 +849,7 @@ export namespace smalti {
                   leadMs?: number|null;
                   machineVersion?: number|null;
                   diverged?: boolean|null;
+                  stalled?: boolean|null;
                   $unknowns?: Uint8Array[];
                 };
             }

@@ -1218,6 +1218,7 @@ export const smalti = $root.smalti = (() => {
                 NodeFrame.prototype.leadMs = 0;
                 NodeFrame.prototype.machineVersion = 0;
                 NodeFrame.prototype.diverged = false;
+                NodeFrame.prototype.stalled = false;
 
                 NodeFrame.create = function(properties) {
                     return new NodeFrame(properties);
@@ -1247,6 +1248,8 @@ export const smalti = $root.smalti = (() => {
                         writer.uint32(56).uint32(message.machineVersion);
                     if (message.diverged != null && $Object.hasOwnProperty.call(message, "diverged") && message.diverged !== false)
                         writer.uint32(64).bool(message.diverged);
+                    if (message.stalled != null && $Object.hasOwnProperty.call(message, "stalled") && message.stalled !== false)
+                        writer.uint32(72).bool(message.stalled);
                     return writer;
                 };
 
@@ -1350,6 +1353,15 @@ export const smalti = $root.smalti = (() => {
                                     message.diverged = value;
                                 else
                                     delete message.diverged;
+                                continue;
+                            }
+                        case 9: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.bool())
+                                    message.stalled = value;
+                                else
+                                    delete message.stalled;
                                 continue;
                             }
                         }

@@ -107,3 +107,8 @@ export function errorOf({ code, message, outcome, retryable, details, reason }: 
     cause: reason == null ? undefined : new RejectCommand(reason, message),
   });
 }
+
+/** Returns true if the frame's sender can serve writes and current reads. */
+export function canServe({ online, stalled }: NodeFrame): boolean {
+  return online && !stalled;
+}

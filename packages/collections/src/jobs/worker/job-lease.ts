@@ -1,4 +1,4 @@
-import { onAbort, SmaltiError, type Timer } from '@smalti/core';
+import { DEFAULT_CALL_TIMEOUT_MS, onAbort, SmaltiError, type Timer } from '@smalti/core';
 import {
   formatJobId,
   type JobTerms,
@@ -351,7 +351,11 @@ export class JobLease {
     this.#renewal = this.at.client.clock.setTimer(Math.max(0, ms), () => {
       if (this.at.client.ended.aborted) return;
       this.#renewIn(this.terms.leaseMs / 3);
-      this.extend({}).catch(() => {});
+      // A client derives from the timeout when to try another node.
+      const leftMs = this.#until - this.at.client.clock.now();
+      this.extend(leftMs > 0 && leftMs < DEFAULT_CALL_TIMEOUT_MS ? { timeoutMs: leftMs } : {}).catch(
+        () => {},
+      );
     });
   }
 
