@@ -45,6 +45,14 @@ groups:
         annotations:
           summary: >-
             The node is partitioned from the leader, or far behind.
+      - alert: SmaltiNodeStalled
+        expr: >-
+          smalti_node_stalled == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            The node makes no progress, so it counts as down. The label `waits_for` names the cause.
       - alert: SmaltiNodeDegraded
         expr: >-
           smalti_node_trouble == 1

@@ -67,6 +67,7 @@ export {
   backupTrouble,
 } from './peer-queries/backup-report.ts';
 export { MEMBER_PROGRESS, membersWithProgress } from './peer-queries/member-progress.ts';
+export { notifyNamedMaster } from './peer-queries/named-master.ts';
 export { askForWorkers, type ClusterWorkers, workerCountsOf } from './peer-queries/worker-counts.ts';
 export type { Plugins } from './plugins/kinds.ts';
 export { NodePlugins, type PluginStatus } from './plugins/node-plugins.ts';
@@ -101,6 +102,7 @@ export {
   timeOf,
   usesKeyspace,
 } from './service/node-service.ts';
+export { whyNotServing } from './service/serving.ts';
 export { VERSION } from './service/version.ts';
 export { adminToken, typedToken } from './settings/admin-token.ts';
 export { type ClientTls, clientTls, tlsFiles } from './settings/certificates.ts';

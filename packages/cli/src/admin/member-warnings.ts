@@ -9,7 +9,7 @@ export function isReachable(member: Body, { id }: Body): boolean | null {
   return typeof member.bonded === 'boolean' ? member.bonded || member.id === id : null;
 }
 
-/** Returns a line for each membership problem: unreachable voters, and ids that two running nodes share. */
+/** Returns a line for each membership problem: stalled members, voters that are down, and ids that two running nodes share. */
 export function memberWarnings(body: Body): string {
   const members = listOf(body.members);
   const twice = members.flatMap((member, i) => {
@@ -18,16 +18,21 @@ export function memberWarnings(body: Body): string {
       other !== undefined && isReachable(member, body) === true && isReachable(other, body) === true;
     return run ? [twiceLine(member, other)] : [];
   });
-  return [...silentLine(body), ...twice].map((line) => `${line}\n`).join('');
+  const stalled = members
+    .filter((member) => member.stalled === true)
+    .map(({ id }) => `${cell(id)} is stalled, and counts as down: its own status names what it waits for`);
+  return [...stalled, ...downLine(body), ...twice].map((line) => `${line}\n`).join('');
 }
 
-function silentLine(body: Body): string[] {
+function downLine(body: Body): string[] {
   const voters = listOf(body.members).filter(({ role }) => role === 'voter');
-  const silent = voters.filter((voter) => isReachable(voter, body) === false);
-  if (silent.length === 0) return [];
-  const up = voters.length - silent.length;
+  const down = voters.filter((voter) => isReachable(voter, body) === false || voter.stalled === true);
+  if (down.length === 0) return [];
+  const up = voters.length - down.length;
   const spare = up - Math.floor(voters.length / 2) - 1;
-  const names = silent.map(({ id }) => cell(id)).join(', ');
+  const names = down.map(({ id }) => cell(id)).join(', ');
+  if (spare < 0 && down.some(({ stalled }) => stalled === true))
+    return [`${up} of ${voters.length} voters are up (down: ${names}): a majority needs ${-spare} more`];
   if (spare < 0) {
     const summary = `${cell(body.id)} can reach ${up} of ${voters.length} voters (unreachable: ${names})`;
     return [`${summary}: writes through this node fail until it reaches ${-spare} more`];

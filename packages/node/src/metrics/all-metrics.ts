@@ -62,6 +62,17 @@ function histogram(
   return { kind: 'histogram', name: `smalti.${name}`, unit: 's', help, bounds, isOfGroup: false, read };
 }
 
+/** The causes of each node's stalls so far. They stay at 0, because an OpenTelemetry exporter may repeat the last value of a missing sample. */
+const stallCauses = new WeakMap<Sources['service'], Set<string>>();
+
+function stallSamples({ service, status }: Sources): Reading {
+  if (status === null) return null;
+  const current = status.stall?.waitsFor;
+  const causes = stallCauses.get(service) ?? new Set(['']);
+  stallCauses.set(service, causes.add(current ?? ''));
+  return [...causes].map((cause) => ({ value: flag(cause === current), labels: { waits_for: cause } }));
+}
+
 const MEMBER = { member: 'the id of the member' };
 const PROTOCOL = { protocol: '`redis` or `http`' };
 const QUEUE = { queue: 'the name of the queue' };
@@ -96,6 +107,13 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       '',
       '1 while the node is the leader or follows one, and has applied the entries committed before that.',
       ({ service }) => flag(service.online),
+    ),
+    gaugeOfGroup(
+      'node.stalled',
+      '',
+      '1 while the node has entries to store or to apply, and finishes none.',
+      stallSamples,
+      { waits_for: 'what the node waits for; one sample has the empty value, and is always 0' },
     ),
     ofStatus(
       'node.leading',

@@ -4,6 +4,7 @@ import { isKeyspace } from '../machine/node-machine.ts';
 import { ANSWER_TIMEOUT_MS, parseAnswer } from '../peer-queries/answers.ts';
 import { ARCHIVE_REPORT, archiveReport, backupReport } from '../peer-queries/backup-report.ts';
 import { encodeMemberProgress, MEMBER_PROGRESS } from '../peer-queries/member-progress.ts';
+import { NAMED_MASTER } from '../peer-queries/named-master.ts';
 import { PING, RoundTrips } from '../peer-queries/round-trips.ts';
 import { WORKERS, workerCountsOf } from '../peer-queries/worker-counts.ts';
 import type { KvGroup, KvOverview, NodeService } from '../service/node-service.ts';
@@ -32,6 +33,7 @@ interface Served {
  * is a viewer.
  */
 export class ClusterOverview implements KvOverview {
+  wasNamedMaster = false;
   readonly #service: NodeService;
   readonly #now: () => number;
   #served: Served | null = null;
@@ -49,7 +51,8 @@ export class ClusterOverview implements KvOverview {
     this.#served = { group, events, roundTrips: new RoundTrips(group, this.#now) };
     group.questions.answerBy((question) => {
       const text = Buffer.from(question).toString();
-      if (text === PING) return NOTHING;
+      if (text === NAMED_MASTER) this.wasNamedMaster = true;
+      if (text === PING || text === NAMED_MASTER) return NOTHING;
       if (text === MEMBER_PROGRESS) return encodeMemberProgress(group.status());
       if (text === ARCHIVE_REPORT) return Buffer.from(JSON.stringify(archiveReport(this.#service)));
       const { machine } = this.#service;

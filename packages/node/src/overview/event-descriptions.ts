@@ -30,6 +30,10 @@ function descriptionOf(event: GroupEvent, self: string): Description | null {
       return event.online
         ? good(`online ${self}`, `${self} is online`)
         : bad(`offline ${self}`, `${self} is offline`);
+    case 'stall':
+      return event.stalled
+        ? bad(`stalled ${event.member}`, `${event.member} is stalled`)
+        : good(`resumed ${event.member}`, `${event.member} makes progress again`);
     case 'bonded':
       return good(`reached ${event.peer}`, `${event.peer} is reachable`);
     case 'unbonded':
@@ -62,7 +66,6 @@ function descriptionOf(event: GroupEvent, self: string): Description | null {
     case 'stopped':
       return bad(`stopped ${self}`, `${self} has stopped: ${event.error.message}`);
     case 'role':
-    case 'stall':
     case 'doubt':
     case 'missed':
       return null;

@@ -28,6 +28,7 @@ export function nodeReport(
     leader,
     ledMs: events.ledMs(leader),
     online: service.online,
+    stall: status.stall ?? null,
     trouble: nodeTrouble(status, service.memory) ?? backupTrouble(service),
     committed: committed.index,
     applied: applied.index,

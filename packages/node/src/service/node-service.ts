@@ -132,6 +132,8 @@ export interface KvMetrics {
 export interface KvOverview {
   /** Returns a `ClusterView` as JSON, computed at most once a second for all callers; null while there is no group. */
   look(): Promise<string> | null;
+  /** True once a peer has named this node to a Sentinel client. */
+  readonly wasNamedMaster?: boolean;
 }
 
 /** Injects faults into the nodes of `smalti start`, to demonstrate how the others react. */

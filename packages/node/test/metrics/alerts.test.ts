@@ -42,6 +42,7 @@ const DELAY = 'smalti_schedule_delay_seconds{queue="schedule:nightly"}';
 const LAG = 'smalti_member_lag{member="n3"}';
 const REACHABLE = 'smalti_member_reachable{member="n3"}';
 const FAST_SYNCS = 'smalti_disk_sync_duration_seconds_bucket{le="0.05"}';
+const STALLED = 'smalti_node_stalled{waits_for="the disk"}';
 const AGE = 'smalti_archive_age_seconds';
 
 const FOLLOWER: Series = {
@@ -49,6 +50,7 @@ const FOLLOWER: Series = {
   smalti_node_leading: 0,
   smalti_node_online: 1,
   smalti_node_trouble: 0,
+  smalti_node_stalled: 0,
   smalti_leader_changes_total: 7,
   [REACHABLE]: 1,
   [FAST_SYNCS]: (minute) => 100 * minute,
@@ -117,6 +119,13 @@ const SCENARIOS: readonly Scenario[] = [
   { name: 'a node is added', nodes: { n3: { up: from(20, null, 1) } }, fires: [] },
   { name: 'the counts of a queue expire', all: { [DEAD]: from(20, 5, 0) }, fires: [] },
   { name: 'one backup fails', nodes: { n1: { smalti_archive_failing: during(20, 21, 1, 0) } }, fires: [] },
+  { name: 'a disk hangs for a moment', nodes: { n3: { [STALLED]: during(20, 21, 1, null) } }, fires: [] },
+  {
+    name: 'the disk of a follower hangs',
+    nodes: { n3: { [STALLED]: from(15, null, 1) } },
+    fires: ['NodeStalled'],
+    steadyFrom: 16,
+  },
   {
     name: 'a follower is down',
     nodes: { n1: { [REACHABLE]: from(15, 1, 0) }, n3: { up: from(15, 1, 0) } },

@@ -31,9 +31,12 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
     },
     {
       title: 'Nodes online',
-      says: 'The leader, and the followers that have caught up with it.',
+      says: 'The leader, and the followers that have caught up with it. A stalled node may be online, but cannot serve.',
       unit: 'none',
-      queries: [['sum(smalti_node_online)', 'online']],
+      queries: [
+        ['sum(smalti_node_online)', 'online'],
+        ['sum(smalti_node_stalled)', 'stalled'],
+      ],
       width: 6,
       stat: 'values',
     },

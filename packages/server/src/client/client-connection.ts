@@ -12,7 +12,8 @@ import {
 } from '@smalti/client/internal';
 import { DecodeError, SmaltiError, type Timer } from '@smalti/core';
 import { Fifo } from '@smalti/keyspace';
-import { catchUpHint, usesKeyspace } from '@smalti/node/internal';
+import { catchUpHint, usesKeyspace, whyNotServing } from '@smalti/node/internal';
+import type { GroupStatus } from '@smalti/raft';
 import { transferMs } from '../shares/costs.ts';
 import type { Tenant } from '../shares/tenant.ts';
 import { callErrorOf } from './call-codec.ts';
@@ -382,7 +383,10 @@ export class ClientConnection implements Outbox {
       applied: status.applied.index,
       time: group.time ?? 0,
       leadMs: usesKeyspace(service) ? service.machine.leadMs : 0,
-      online: service.online,
+      // Clients up to release 0.5.0 know only this field, and reconnect for as long as it is false.
+      online:
+        whyNotServing(service.online, status.stall) === null || (service.online && !hasHealthyPeer(status)),
+      stalled: status.stall != null,
       machineVersion: status.machineVersion.inForce,
       diverged: status.checkpoints?.diverged != null,
     };
@@ -395,6 +399,10 @@ export class ClientConnection implements Outbox {
     this.#state = 'closed';
     this.#port.close();
   }
+}
+
+function hasHealthyPeer({ id, members }: GroupStatus): boolean {
+  return members.some((member) => member.id !== id && member.heard && member.stalled !== true);
 }
 
 function requestBytes({ holds, observe, subscribe, follow }: Request): number {

@@ -51,6 +51,8 @@ export function listingRoutes(service: KvService, access: Access, token: string 
       const [node, time, { version }] = [service.node.id, calendarTimeOf(service), gatewayOf(service)];
       const notices: string[] = [];
       if (!service.online) notices.push(`${node} is offline, so its state may be out of date.`);
+      else if (service.group?.status().stall != null)
+        notices.push(`${node} is stalled, so its state may be out of date.`);
       const [, limitation] = limitations.find(([last]) => version <= last) ?? [];
       if (limitation !== undefined)
         notices.push(

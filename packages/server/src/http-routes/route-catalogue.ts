@@ -56,8 +56,8 @@ export const HTTP_ROUTES: readonly HttpRoute[] = [
     path: '/readyz',
     needs: 'nothing',
     answer:
-      '200 while the node is the leader or follows one, and has applied the entries committed before that; ' +
-      'otherwise 503. Also 200 with `"status":"waiting"` while a new group waits for nodes that do not ' +
+      '200 while the node is the leader or follows one, has applied the entries committed before that, and is not stalled; ' +
+      'otherwise 503 with the reason. Also 200 with `"status":"waiting"` while a new group waits for nodes that do not ' +
       'respond at all.',
   },
   {

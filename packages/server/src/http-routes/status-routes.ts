@@ -6,6 +6,7 @@ import {
   type NodeService,
   nodeTrouble,
   type PluginStatus,
+  whyNotServing,
 } from '@smalti/node/internal';
 import type { CheckpointStatus, MemoryUse, SyncStatus } from '@smalti/raft';
 import { type Context, Hono } from 'hono';
@@ -29,10 +30,9 @@ export function statusRoutes(service: NodeService): Hono<HttpEnv> {
     if (service.group === null) throw notReady();
     const why = service.awaitedPeers;
     if (why) return context.json({ status: 'waiting', why });
-    if (!service.online) {
-      throw new HttpError(503, 'NOT_READY', 'this node has no leader, or has not caught up yet');
-    }
-    const { unsafe } = service.group.status();
+    const { stall, unsafe } = service.group.status();
+    const obstacle = whyNotServing(service.online, stall);
+    if (obstacle !== null) throw new HttpError(503, 'NOT_READY', `this node ${obstacle}`);
     if (unsafe) throw new HttpError(503, 'NOT_READY', `it is not yet safe to stop another node: ${unsafe}`);
     return context.json({ status: 'ready' });
   };
@@ -77,7 +77,7 @@ interface NodeFacts {
   readonly resp: string;
   /**
    * True while the node leads or follows a leader, once it has applied the previously committed entries. `/readyz` then answers 200,
-   * unless `unsafe` is set.
+   * unless `stall` or `unsafe` is set.
    */
   readonly online: boolean;
   /** The ports that accept remote clients without a password; null for none. */

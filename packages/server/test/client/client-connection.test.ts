@@ -1,20 +1,37 @@
 import { expect, it } from 'vitest';
+import { DISK_STALL } from '../support/fake-group.ts';
 import { member, RawClient, testEndpoint, useMember } from './test-endpoint.ts';
 
 useMember();
 
-it('a node reports in each frame whether its state has diverged', async () => {
-  let diverged: string | null = 'the state diverged at entry 3';
-  const status = () => ({ ...member.group.status(), checkpoints: { diverged } });
+function connectWithStatus(changes: () => object): Promise<RawClient> {
+  const status = () => ({ ...member.group.status(), ...changes() });
   const group = new Proxy(member.group, {
     get(target, name) {
       const value = name === 'status' ? status : Reflect.get(target, name);
       return typeof value === 'function' ? value.bind(target) : value;
     },
   });
-  const client = await RawClient.connect(undefined, { ...testEndpoint(), group });
+  return RawClient.connect(undefined, { ...testEndpoint(), group });
+}
+
+it('a node reports in each frame whether its state has diverged', async () => {
+  let diverged: string | null = 'the state diverged at entry 3';
+  const client = await connectWithStatus(() => ({ checkpoints: { diverged } }));
   expect(client.diverged).toBe(true);
   diverged = null;
   await client.call({ op: 'get', key: 'k' });
   expect(client.diverged).toBe(false);
 });
+
+it.each([
+  ['healthy', false, { heard: true }],
+  ['stalled', true, { heard: true, stalled: true }],
+  ['unreachable', true, { heard: false }],
+])(
+  'a stalled node whose peer is %s reports online: %s, which released clients follow',
+  async (_, online, peer) => {
+    const client = await connectWithStatus(() => ({ stall: DISK_STALL, members: [{ id: 'peer', ...peer }] }));
+    expect(client.health).toEqual({ online, stalled: true });
+  },
+);

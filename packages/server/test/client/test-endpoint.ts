@@ -72,6 +72,8 @@ export class RawClient {
   applied = 0;
   /** True if the last frame reported that the node's state has diverged. */
   diverged = false;
+  /** What the last frame reported about the node's ability to serve. */
+  health = { online: false, stalled: false };
   /** The bytes that the node believes to be unsent. */
   unsentBytes = 0;
   /** The watches that the last frame reported as caught up. */
@@ -92,11 +94,14 @@ export class RawClient {
         return client.unsentBytes;
       },
       send: (bytes, written) => {
-        const { replies, applied, diverged, caughtUp } = decodeNodeFrame(new Uint8Array(bytes));
+        const { replies, applied, diverged, caughtUp, online, stalled } = decodeNodeFrame(
+          new Uint8Array(bytes),
+        );
         this.replies.push(...replies);
         this.frames++;
         this.applied = applied;
         this.diverged = diverged;
+        this.health = { online, stalled };
         this.caughtUp = caughtUp;
         for (const wake of this.#waiting.splice(0)) wake();
         setImmediate(written);

@@ -171,6 +171,17 @@ describe('operator output shows', () => {
     expect([code, out.split('\n').at(-2)]).toEqual([0, line]);
   });
 
+  it.each([
+    [['n3'], '2 of 3 voters are up (down: n3): one more failure stops the group'],
+    [['n2', 'n3'], '1 of 3 voters are up (down: n2, n3): a majority needs 1 more'],
+  ])('that the stalled voters %j count as down', async (stalled, line) => {
+    const voter = { role: 'voter', incarnation: 'ab', address: 'x:1', heard: true };
+    group.says.members = ['n1', 'n2', 'n3'].map((id) => ({ ...voter, id, stalled: stalled.includes(id) }));
+    const { out } = await run({ name: 'status' });
+    expect(out).toContain('n3 is stalled');
+    expect(out).toContain(line);
+  });
+
   it('the connections of a node of release 0.1.0, which reports nothing else', async () => {
     const member = { role: 'voter', incarnation: 'ab', address: 'x:1' };
     const bonded = { n1: false, n2: true, n3: false };

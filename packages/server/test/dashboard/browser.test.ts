@@ -99,6 +99,15 @@ describe('the dashboard’s summary of a cluster', () => {
     expect(summaryOf(view).title).toBe(title);
   });
 
+  it('names a stalled node and what it waits for, also if it leads', () => {
+    const stalled = member('n1', { role: 'leader', stall: { waitsFor: 'its disk' } });
+    expect(summaryOf(viewOf([stalled, member('n2'), member('n3', null)]))).toEqual({
+      isWell: false,
+      title: 'n1 is stalled, and n3 is down',
+      more: 'n1 waits for its disk.',
+    });
+  });
+
   it('shows how long the leader has led, or what is missing for an election', () => {
     expect(summaryOf(viewOf([leader])).more).toBe('n1 has been the leader for 1 min, in term 4.');
     expect(summaryOf(viewOf([member('n1'), member('n2', null), member('n3', null)])).more).toMatch(

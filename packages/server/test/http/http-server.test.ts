@@ -3,7 +3,7 @@ import { cursor, SmaltiError, silentLogger, toChunkName, toIndex, toPeerId } fro
 import { type GroupEvent, Overloaded } from '@smalti/raft';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { HttpServer } from '../../src/http/http-server.ts';
-import { FakeGroup, fakeService } from '../support/fake-group.ts';
+import { DISK_STALL, FakeGroup, fakeService } from '../support/fake-group.ts';
 import { RawClient } from '../support/raw-client.ts';
 
 let group: FakeGroup;
@@ -431,6 +431,16 @@ describe('paths and methods', () => {
 });
 
 describe('/healthz and /readyz', () => {
+  it('report a stalled node as alive but not ready, with the cause', async () => {
+    group.says.stall = DISK_STALL;
+    const { status, body } = await call('GET', '/readyz');
+    expect(status).toBe(503);
+    expect(String(body)).toContain('this node is stalled: it cannot store entries, and waits for its disk');
+    expect((await call('GET', '/healthz')).status).toBe(200);
+    group.says.stall = null;
+    expect((await call('GET', '/readyz')).status).toBe(200);
+  });
+
   it('distinguish liveness from readiness', async () => {
     expect((await call('GET', '/readyz')).status).toBe(200);
     service.online = false;

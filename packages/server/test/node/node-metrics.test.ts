@@ -10,7 +10,7 @@ import {
 } from '@smalti/node/internal';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { createApp } from '../../src/http/app.ts';
-import { archiveStatus, FakeGroup, fakeService } from '../support/fake-group.ts';
+import { archiveStatus, DISK_STALL, FakeGroup, fakeService } from '../support/fake-group.ts';
 
 let group: FakeGroup;
 let service: ReturnType<typeof fakeService>;
@@ -49,6 +49,13 @@ describe('the metrics of a node', () => {
     ]);
     expect(await lines('smalti_member_lag')).toEqual(['{member="n2"} 7']);
     expect(await lines('smalti_member_silence_seconds')).toEqual(['{member="n2"} 0.25']);
+  });
+
+  it('name the cause of a stall, and reset its sample afterwards', async () => {
+    group.says.stall = DISK_STALL;
+    expect(await lines('smalti_node_stalled')).toEqual(['{waits_for=""} 0', '{waits_for="its disk"} 1']);
+    group.says.stall = null;
+    expect(await lines('smalti_node_stalled')).toEqual(['{waits_for=""} 0', '{waits_for="its disk"} 0']);
   });
 
   it('add up the measurements of the node’s components, in seconds', async () => {

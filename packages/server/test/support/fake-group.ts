@@ -160,7 +160,12 @@ export class FakeGroup implements KvGroup {
   }
 
   /** Additional fields of the status. */
-  readonly says: { members: unknown[]; bonds: unknown[] } = { members: [], bonds: [] };
+  readonly says: {
+    members: unknown[];
+    bonds: unknown[];
+    refusals?: unknown[];
+    stall?: GroupStatus['stall'];
+  } = { members: [], bonds: [] };
 
   /** The catch-up progress in the status. */
   sync: GroupStatus['sync'] = null;
@@ -236,8 +241,8 @@ export class FakeGroup implements KvGroup {
       committed: cursor(2, this.applied),
       applied: cursor(2, this.applied),
       log: { first: 1, last: this.applied, bytes: 123 },
-      ...this.says,
       refusals: [],
+      ...this.says,
       voter: true,
       trouble: null,
       doubt: false,
@@ -309,6 +314,8 @@ export function fakeService(group: FakeGroup): { -readonly [Name in keyof KvServ
     awaitedPeers: null,
   };
 }
+
+export const DISK_STALL = { work: 'store', waitsFor: 'its disk', ms: 6_000 } as const;
 
 /** Returns the status of an archive about which nothing is known, with some fields replaced. */
 export function archiveStatus(changes: Partial<ArchiveStatus> = {}): ArchiveStatus {

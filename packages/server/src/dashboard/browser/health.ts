@@ -6,6 +6,7 @@ export type Condition =
   | 'leader'
   | 'follower'
   | 'catching up'
+  | 'stalled'
   | 'offline'
   | 'unreachable'
   | 'away'
@@ -35,6 +36,7 @@ export function conditionOf(view: ClusterView, { id, role, preference, report }:
   // Observers come and go, and the group never waits for one.
   if (report === null) return role === 'learner' && preference === 'observer' ? 'away' : 'unreachable';
   if (role === 'blank') return 'blank';
+  if (report.stall != null) return 'stalled';
   if (report.catchUp !== null && report.catchUp.outcome === null) return 'catching up';
   if (!report.online) return 'offline';
   return report.role === 'leader' ? 'leader' : 'follower';
@@ -53,6 +55,8 @@ export function summaryOf(view: ClusterView): Summary {
   }
   const [leader] = conditions.filter(([, condition]) => condition === 'leader');
   const missing = are('offline', 'unreachable', 'killed', 'paused', 'cut off');
+  const stalled = are('stalled');
+  if (stalled.length > 0) return stalls(view, stalled, missing);
   if (leader === undefined) return leaderless(view, missing);
   const [{ id, report }] = leader;
   const since = report?.ledMs == null ? '' : ` for ${duration(report.ledMs)}`;
@@ -105,6 +109,15 @@ function backupProblemOf({ state, warnings }: BackupReport): string | null {
   if (warnings.length > 0) return 'Backups need attention';
   if (state === 'pending') return 'No backup is known yet';
   return state === 'unknown' ? 'The state of the backups is unknown' : null;
+}
+
+function stalls({ members }: ClusterView, stalled: readonly string[], missing: readonly string[]): Summary {
+  const are = (ids: readonly string[]): string => `${list(ids)} ${ids.length === 1 ? 'is' : 'are'}`;
+  const rest = missing.length === 0 ? '' : `, and ${are(missing)} down`;
+  const causes = members.flatMap(({ id, report }) =>
+    report?.stall == null ? [] : [`${id} waits for ${report.stall.waitsFor}.`],
+  );
+  return { isWell: false, title: `${are(stalled)} stalled${rest}`, more: causes.join(' ') };
 }
 
 function leaderless({ members }: ClusterView, missing: readonly string[]): Summary {
