@@ -96,7 +96,11 @@ export class RespServer implements ServerState {
     this.#limits = { ...DEFAULT_RESP_LIMITS, ...limits };
     this.gateway = gatewayOf(service);
     this.broker = brokerOf(service);
-    this.sentinel = new Sentinel(service, (channel, message) => this.broker.publishLocally(channel, message));
+    this.sentinel = new Sentinel(
+      service,
+      (channel, message) => this.broker.publishLocally(channel, message),
+      (why) => this.#evacuate(why),
+    );
     this.waitQueues = new WaitQueues(service, this.broker.remoteWaiters);
     this.writeBatcher = new WriteBatcher(service, this.#limits);
     this.#reserve = new DescriptorReserve(logger);
@@ -223,6 +227,18 @@ export class RespServer implements ServerState {
     this.sentinel.close();
   }
 
+  /** The commands in flight are answered first, if only by their timeout, because a client would resend them and apply them twice. */
+  #evacuate(why: string): void {
+    const leaving = [...this.#connections].filter(
+      ({ state }) => state.purpose !== 'sentinel' && !state.readonly,
+    );
+    if (leaving.length === 0) return;
+    this.#logger.info(`closing the Redis connections, so that Sentinel clients move: this node ${why}`, {
+      connections: leaving.length,
+    });
+    for (const each of leaving) each.close();
+  }
+
   #hangUp(): void {
     for (const each of this.#connections) each.close();
     this.#tlsAcceptor?.close();
@@ -259,6 +275,7 @@ export class RespServer implements ServerState {
     const { state } = connection;
     this.#connections.add(connection);
     this.clients.set(state.id, state);
+    this.sentinel.accepted();
     // The connection was still in its TLS handshake when the server began to stop.
     if (this.#closed !== null) connection.leave();
     socket.once('close', () => {

@@ -1,14 +1,19 @@
 import { silentLogger } from '@smalti/core';
 import type { KvOverview } from '@smalti/node/internal';
+import { nodeClock, nodeRandom } from '@smalti/platform-node';
 import type { GroupEvent } from '@smalti/raft';
 import { Redis } from 'ioredis';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { RespServer } from '../../src/resp/resp-server.ts';
-import { FakeGroup, fakeService } from '../support/fake-group.ts';
+import { DISK_STALL, FakeGroup, fakeService } from '../support/fake-group.ts';
 import { RawClient, request } from '../support/raw-client.ts';
 
 /** The Redis addresses that the other nodes report. This node is n1, at 127.0.0.1:7001. */
 let addresses: Record<string, string | null>;
+/** The peers that report that they have no leader. */
+let offline: string[];
+/** The pending timer of the node's clock. */
+let fireTimer: () => void;
 let group: FakeGroup;
 let service: ReturnType<typeof fakeService>;
 let server: RespServer;
@@ -34,8 +39,18 @@ beforeEach(async () => {
   group.leader = 'n2';
   connected('n1', 'n2', 'n3');
   service = fakeService(group);
-  const members = () => Object.entries(addresses).map(([id, resp]) => ({ id, report: resp && { resp } }));
+  const members = () =>
+    Object.entries(addresses).map(([id, resp]) => ({
+      id,
+      report: resp && { resp, online: !offline.includes(id) },
+    }));
   service.overview = { look: async () => JSON.stringify({ members: members() }) } as KvOverview;
+  offline = [];
+  const setTimer = (_: number, fire: () => void) => {
+    fireTimer = fire;
+    return { cancel() {} };
+  };
+  service.ports = { clock: { ...nodeClock, now: () => 0, setTimer }, random: nodeRandom };
   server = new RespServer(service, silentLogger);
   port = await server.listen('127.0.0.1:0');
   client = new Redis({ host: '127.0.0.1', port, protocol: 2, retryStrategy: () => null });
@@ -164,4 +179,111 @@ it('lists the configured names, and publishes events for them and for those that
     .join('');
   expect(await subscriber.take(messages.length)).toBe(messages);
   subscriber.socket.destroy();
+});
+
+function stall(...ids: string[]): void {
+  for (const member of group.says.members as { id: string; stalled?: boolean }[])
+    member.stalled = ids.includes(member.id);
+  group.says.stall = ids.includes('n1') ? DISK_STALL : null;
+  group.news.push({} as GroupEvent);
+}
+
+/** Leaves this node without a leader, and connected only to these peers. */
+function loseLeader(...peers: string[]): void {
+  group.leader = '';
+  service.online = false;
+  connected('n1', ...peers);
+}
+
+function startElection(): void {
+  loseLeader('n3');
+  offline = ['n3'];
+}
+
+describe('with a node that cannot serve', () => {
+  it.each([
+    ['this node is stalled', () => stall('n1'), '7002', ['node3.test:7003']],
+    ['the leader is stalled', () => stall('n2'), '7001', ['node3.test:7003']],
+    ['this node is cut from the leader', () => loseLeader('n3'), '7003', []],
+    ['a peer is cut from the leader', () => offline.push('n3'), '7002', ['127.0.0.1:7001']],
+    ['there is an election', startElection, '7001', []],
+  ])('names the right master and replicas if %s', async (_, inject, masterPort, replicas) => {
+    inject();
+    expect(await master()).toContain(masterPort);
+    expect(await names('replicas', 'any')).toEqual(replicas);
+  });
+
+  it('makes the client ask another node if it knows none that can', async () => {
+    loseLeader('n3');
+    stall('n3');
+    await expect(master()).rejects.toThrow(/^IDONTKNOW/);
+  });
+
+  it('announces a new master when the old one stalls, and notifies each node that it names', async () => {
+    const subscriber = new RawClient(port);
+    await subscriber.ask(
+      'SUBSCRIBE +switch-master\r\n',
+      '*3\r\n$9\r\nsubscribe\r\n$14\r\n+switch-master\r\n:1\r\n',
+    );
+    stall('n1', 'n2');
+    const message = request('message', '+switch-master', 'mymaster node2.test 7002 node3.test 7003');
+    expect(await subscriber.take(message.length)).toBe(message);
+    expect(group.questioned).toEqual(expect.arrayContaining(['n2 named master', 'n3 named master']));
+    subscriber.socket.destroy();
+  });
+});
+
+describe('a connection for data', () => {
+  const nameThisNode = () => Object.assign(service.overview as KvOverview, { wasNamedMaster: true });
+
+  /** Returns true if a new connection is still served after ten seconds on the node's clock. */
+  async function survives(): Promise<boolean> {
+    const data = client.duplicate();
+    onTestFinished(() => data.disconnect());
+    await data.echo('before');
+    for (let second = 0; second < 10; second++) {
+      fireTimer();
+      await new Promise(setImmediate);
+    }
+    return data.echo('after').then(
+      () => true,
+      () => false,
+    );
+  }
+
+  it.each([
+    ['is stalled', () => stall('n1')],
+    ['is cut from the leader', () => loseLeader('n3')],
+    ['is cut from a majority', () => loseLeader()],
+  ])('is closed once in each outage if a named node %s', async (_, inject) => {
+    nameThisNode();
+    for (let outage = 0; outage < 2; outage++) {
+      service.online = true;
+      stall();
+      expect(await survives()).toBe(true);
+      inject();
+      expect(await survives()).toBe(false);
+      expect(await survives()).toBe(true);
+    }
+  });
+
+  const killPeers = (): void => {
+    loseLeader();
+    group.says.refusals = [{ address: 'node2.test:9000', code: 'LINK_LOST', detail: 'connection refused' }];
+  };
+
+  it.each([
+    ['all nodes are stalled', () => stall('n1', 'n2', 'n3')],
+    ['there is an election', startElection],
+    ['too few of the lost peers can be running', killPeers],
+  ])('stays open if %s', async (_, inject) => {
+    nameThisNode();
+    inject();
+    expect(await survives()).toBe(true);
+  });
+
+  it('stays open on a node that no Sentinel has named', async () => {
+    stall('n1');
+    expect(await survives()).toBe(true);
+  });
 });

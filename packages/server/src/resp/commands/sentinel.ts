@@ -1,12 +1,13 @@
 import type { RespCommand } from '../context/command.ts';
 import type { ConnectionState } from '../context/connection-state.ts';
-import type { SentinelNode, Topology } from '../context/sentinel.ts';
+import type { SentinelNode, Topology } from '../context/sentinel-topology.ts';
 import { type Subcommand, subcommands } from '../execution/subcommands.ts';
 import { errorReply } from '../protocol/error-reply.ts';
 import { array, bulk, failure, map, type Protocol, simple } from '../protocol/reply.ts';
 
 const MAX_NAME_LENGTH = 256;
-const NO_QUORUM = 'NOQUORUM this node cannot reach a majority of the voters: ask another node';
+const NO_QUORUM =
+  'NOQUORUM this node cannot reach a majority of the voters, or knows no node that can serve: ask another node';
 /** Predis asks the next Sentinel only after an error with this code. */
 const UNKNOWN_MASTER = failure(`IDONTKNOW ${NO_QUORUM}`);
 /** The commands that StackExchange.Redis sends to a Sentinel. A connection for data starts with others, such as `CLIENT` and `CONFIG`. */
@@ -45,17 +46,22 @@ export const sentinelCommand: RespCommand = {
       { arity: 2, withoutQuorum: array([]) },
     ),
     replicas: answering('<name>: Describe the nodes other than the master.', (topology, _, { protocol }) =>
-      describeOthers(topology, topology.master, 'slave', protocol),
+      describeOthers(topology.replicas, topology.master, 'slave', protocol),
     ),
     // By default, Predis reads from a node of this list, and fails unless that node's role is `slave`.
     slaves: answering('<name>: Return an empty list, because no node has the role slave.', () => array([])),
     sentinels: answering('<name>: Describe the other nodes.', (topology, _, { protocol }) =>
-      describeOthers(topology, topology.self, 'sentinel', protocol),
+      describeOthers(
+        topology.sentinels.filter(({ id }) => id !== topology.self.id),
+        topology.master,
+        'sentinel',
+        protocol,
+      ),
     ),
     ckquorum: answering(
       '<name>: Check that a majority of the voters is reachable.',
-      ({ nodes }) =>
-        simple(`OK ${nodes.length} usable Sentinels. Quorum and failover authorization can be reached`),
+      ({ sentinels }) =>
+        simple(`OK ${sentinels.length} usable Sentinels. Quorum and failover authorization can be reached`),
       { withoutQuorum: failure(NO_QUORUM) },
     ),
     myid: answering('Return the ID of this node.', ({ self }) => bulk(self.incarnation), { arity: 2 }),
@@ -94,15 +100,25 @@ function answering(
   };
 }
 
-function describeMaster({ master, nodes, quorum, term }: Topology, name: string, protocol: Protocol): string {
-  const others = nodes.length - 1;
-  const fields = { name, 'config-epoch': term, 'num-slaves': others, 'num-other-sentinels': others, quorum };
+function describeMaster(
+  { master, sentinels, replicas, quorum, term }: Topology,
+  name: string,
+  protocol: Protocol,
+): string {
+  const others = sentinels.length - 1;
+  const fields = {
+    name,
+    'config-epoch': term,
+    'num-slaves': replicas.length,
+    'num-other-sentinels': others,
+    quorum,
+  };
   return describe(master, 'master', fields, protocol);
 }
 
 function describeOthers(
-  { nodes, master }: Topology,
-  except: SentinelNode,
+  nodes: readonly SentinelNode[],
+  master: SentinelNode,
   role: 'slave' | 'sentinel',
   protocol: Protocol,
 ): string {
@@ -110,7 +126,7 @@ function describeOthers(
     role === 'slave'
       ? { 'master-link-status': 'ok', 'master-host': master.host, 'master-port': master.port }
       : {};
-  return array(nodes.filter((node) => node !== except).map((node) => describe(node, role, fields, protocol)));
+  return array(nodes.map((node) => describe(node, role, fields, protocol)));
 }
 
 function describe(

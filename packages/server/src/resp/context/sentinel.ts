@@ -1,12 +1,8 @@
-import {
-  type ClusterView,
-  isLoopback,
-  isWildcard,
-  type KvService,
-  settingOf,
-  splitAddress,
-} from '@smalti/node/internal';
+import { type KvService, notifyNamedMaster, settingOf, splitAddress } from '@smalti/node/internal';
+import { processClock } from '../../shares/process-clock.ts';
 import type { ClientLink } from './client-link.ts';
+import { Evacuation } from './sentinel-evacuation.ts';
+import { type SentinelNode, type Topology, TopologySource } from './sentinel-topology.ts';
 import type { Subscriptions } from './subscriptions.ts';
 
 type Link = Pick<ClientLink, 'localAddress'>;
@@ -21,25 +17,6 @@ interface Client {
 const MAX_ASKED_NAMES = 32;
 const SWITCH_CHANNEL = '+switch-master';
 
-/** A node as Sentinel clients see it. */
-export interface SentinelNode {
-  readonly id: string;
-  readonly incarnation: string;
-  readonly host: string;
-  readonly port: number;
-}
-
-/** The nodes that a client can use now. */
-export interface Topology {
-  readonly self: SentinelNode;
-  /** The leader, or this node while no leader is reachable. In that case this node holds commands until a leader is elected. */
-  readonly master: SentinelNode;
-  /** The reachable nodes, including this node and the master. */
-  readonly nodes: readonly SentinelNode[];
-  readonly quorum: number;
-  readonly term: number;
-}
-
 /** A master that this node has reported to a client. */
 interface NamedMaster {
   readonly node: SentinelNode;
@@ -47,15 +24,16 @@ interface NamedMaster {
 }
 
 /**
- * Directs Sentinel clients to a working node, and publishes Sentinel's events when that node becomes unreachable. A change of leader
+ * Directs Sentinel clients to a working node, and publishes Sentinel's events when that node is lost or stalls. A change of leader
  * alone publishes nothing: the old leader still serves, and switching nodes would make a client resend or fail its commands in flight.
  * The exception is a client that follows only events: see `#redirectListeners`.
  */
 export class Sentinel {
   readonly #service: KvService;
   readonly #publish: (channel: string, message: string) => void;
-  /** The last known Redis address of each member, so that one late answer does not hide a node. */
-  #addresses = new Map<string, string>();
+  readonly #source: TopologySource;
+  readonly #evacuation: Evacuation;
+  #hasNamedSelf = false;
   readonly #named = new Map<string, NamedMaster>();
   /** The names by which clients have asked for the master, least recently used first. */
   readonly #askedNames = new Set<string>();
@@ -63,10 +41,30 @@ export class Sentinel {
   readonly #directed = new Map<Client, { readonly name: string; node: SentinelNode }>();
   #watching: AbortController | null = null;
 
-  /** @param publish delivers a message to this node's subscribers only. */
-  constructor(service: KvService, publish: (channel: string, message: string) => void) {
+  /**
+   * @param publish delivers a message to this node's subscribers only.
+   * @param evacuate closes the connections that need a node that can serve.
+   */
+  constructor(
+    service: KvService,
+    publish: (channel: string, message: string) => void,
+    evacuate: (why: string) => void,
+  ) {
     this.#service = service;
     this.#publish = publish;
+    this.#source = new TopologySource(service);
+    this.#evacuation = new Evacuation({
+      service,
+      source: this.#source,
+      clock: service.ports?.clock ?? processClock,
+      wasNamed: () => this.#hasNamedSelf || service.overview?.wasNamedMaster === true,
+      evacuate,
+    });
+  }
+
+  /** Must be called when the server has accepted a connection. */
+  accepted(): void {
+    this.#evacuation.start();
   }
 
   /** The names under which `SENTINEL MASTERS` lists the cluster. */
@@ -75,16 +73,16 @@ export class Sentinel {
   }
 
   /**
-   * Returns null while this node cannot reach a majority, so that the client asks another node.
+   * Returns null while this node cannot reach a majority or knows no node that can serve, so that the client asks another node.
    * @param name the client's name for the master, which the events repeat; null if it has given none.
    */
   async topology(name: string | null, link: Link): Promise<Topology | null> {
     if (name !== null) this.#remember(name);
     const localHost = splitAddress(link.localAddress).host;
     this.#watch();
-    await this.#learnAddresses();
-    const topology = this.#topology(localHost);
-    if (topology !== null) this.#named.set(topology.master.id, { node: topology.master, localHost });
+    await this.#source.refresh();
+    const topology = this.#source.at(localHost);
+    if (topology !== null) this.#recordMaster(topology, localHost);
     return topology;
   }
 
@@ -105,6 +103,7 @@ export class Sentinel {
 
   close(): void {
     this.#watching?.abort();
+    this.#evacuation.stop();
   }
 
   #remember(name: string): void {
@@ -115,29 +114,11 @@ export class Sentinel {
     if (asked.size > MAX_ASKED_NAMES) asked.delete(oldest);
   }
 
-  async #learnAddresses(): Promise<void> {
-    const text = await this.#service.overview?.look();
-    if (text == null) return;
-    const { members } = JSON.parse(text) as ClusterView;
-    this.#addresses = new Map(
-      members.map(({ id, report }) => [id, report?.resp ?? this.#addresses.get(id) ?? '']),
-    );
-  }
-
-  #topology(localHost: string): Topology | null {
-    const { group, node } = this.#service;
-    if (group === null) return null;
-    const { id, members, leader, term } = group.status();
-    const voters = members.filter(({ role }) => role !== 'learner');
-    const quorum = Math.floor(voters.length / 2) + 1;
-    const nodes = members.flatMap((member) => {
-      const resp = member.id === id ? node.resp : this.#addresses.get(member.id);
-      const address = member.heard && resp ? reachableAt(resp, member.address, localHost) : null;
-      return address === null ? [] : [{ id: member.id, incarnation: member.incarnation, ...address }];
-    });
-    const self = nodes.find((each) => each.id === id);
-    if (self === undefined || voters.filter(({ heard }) => heard).length < quorum) return null;
-    return { self, master: nodes.find((each) => each.id === leader) ?? self, nodes, quorum, term };
+  #recordMaster({ self, master }: Topology, localHost: string): void {
+    const { group } = this.#service;
+    this.#named.set(master.id, { node: master, localHost });
+    if (master.id === self.id) this.#hasNamedSelf = true;
+    else if (group !== null) notifyNamedMaster(group, master.id);
   }
 
   /** Starts to follow the group's events when the first Sentinel command arrives. */
@@ -165,7 +146,7 @@ export class Sentinel {
     for (const [{ subscriptions, link }, directed] of this.#directed) {
       const { name, node } = directed;
       if (node.id === leader || subscriptions?.names('channel').has(SWITCH_CHANNEL) !== true) continue;
-      const master = this.#topology(splitAddress(link.localAddress).host)?.master;
+      const master = this.#source.at(splitAddress(link.localAddress).host)?.master;
       if (master === undefined || master.id !== leader) continue;
       directed.node = master;
       const payload = `${name} ${node.host} ${node.port} ${master.host} ${master.port}`;
@@ -181,11 +162,11 @@ export class Sentinel {
 
   #announceLostMasters(): void {
     for (const [id, named] of this.#named) {
-      const topology = this.#topology(named.localHost);
+      const topology = this.#source.at(named.localHost);
       if (topology?.nodes.some((each) => each.id === id)) continue;
       this.#named.delete(id);
       const master = topology?.master;
-      if (master !== undefined) this.#named.set(master.id, { ...named, node: master });
+      if (topology !== null) this.#recordMaster(topology, named.localHost);
       for (const directed of this.#directed.values()) directed.node = master ?? directed.node;
       for (const name of new Set([...this.names, ...this.#askedNames])) {
         const lost = `${name} ${named.node.host} ${named.node.port}`;
@@ -194,20 +175,4 @@ export class Sentinel {
       }
     }
   }
-}
-
-/**
- * Returns the address of a member's Redis port, for a client that has reached this node at `localHost`. Returns null if that client
- * cannot reach the port.
- */
-function reachableAt(
-  resp: string,
-  peerAddress: string,
-  localHost: string,
-): Pick<SentinelNode, 'host' | 'port'> | null {
-  const { host, port } = splitAddress(resp);
-  const peerHost = peerAddress.slice(0, peerAddress.lastIndexOf(':')).replace(/^.*\/\/|[[\]]/g, '');
-  const isHere = peerHost === '' || peerHost === 'localhost' || isLoopback(peerHost);
-  if (isWildcard(resp)) return { host: isHere ? localHost : peerHost, port };
-  return isLoopback(host) && !isLoopback(localHost) ? null : { host, port };
 }

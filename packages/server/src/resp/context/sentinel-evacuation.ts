@@ -1,0 +1,56 @@
+import type { Clock, Timer } from '@smalti/core';
+import { type KvService, whyNotServing } from '@smalti/node/internal';
+import type { TopologySource } from './sentinel-topology.ts';
+
+const CHECK_INTERVAL_MS = 1_000;
+/** This many checks in a row must find a better node. An election passes sooner, and so does a peer's outdated report. */
+const MIN_CHECKS = 3;
+
+export interface EvacuationDeps {
+  readonly service: KvService;
+  readonly source: TopologySource;
+  readonly clock: Pick<Clock, 'setTimer'>;
+  /** Returns true if any Sentinel has named this node as the master. */
+  readonly wasNamed: () => boolean;
+  /** Closes the connections that need a node that can serve. */
+  readonly evacuate: (why: string) => void;
+}
+
+/**
+ * Makes Sentinel clients leave a node that cannot serve. Most of them ask for the master again only when their connection closes. That
+ * connection looks like any other, so all are closed, but only once in each outage: a client that returns has no other node.
+ */
+export class Evacuation {
+  readonly #deps: EvacuationDeps;
+  #timer: Timer | null = null;
+  #checks = 0;
+
+  constructor(deps: EvacuationDeps) {
+    this.#deps = deps;
+  }
+
+  start(): void {
+    this.#timer ??= this.#deps.clock.setTimer(CHECK_INTERVAL_MS, () => {
+      this.#timer = null;
+      this.start();
+      this.#check();
+    });
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+  }
+
+  #check(): void {
+    const { service, source, wasNamed, evacuate } = this.#deps;
+    if (service.group === null || !wasNamed()) return;
+    const status = service.group.status();
+    const why = whyNotServing(service.online, status.stall);
+    if (why === null) this.#checks = 0;
+    if (why === null || this.#checks === MIN_CHECKS) return;
+    this.#checks = source.hasAlternative(status) ? this.#checks + 1 : 0;
+    if (this.#checks === MIN_CHECKS) evacuate(why);
+    // The next check uses these reports. The request fails only if the node is stopping.
+    else source.refresh().catch(() => {});
+  }
+}
