@@ -246,6 +246,13 @@ describe('group messages', () => {
     expect(decodeMessage(Buffer.from(hex, 'hex')).body).toEqual(body);
   });
 
+  it('report a stall in optional fields', () => {
+    const body = { ...EXAMPLES.presence, discovered: [], permitted: false, stalled: true, applied: 700 };
+    const hex = '0defbeaddec202070801280130bc05';
+    expect(Buffer.from(encode(0xdeadbeef, body)).toString('hex')).toBe(hex);
+    expect(decodeMessage(Buffer.from(hex, 'hex')).body).toEqual(body);
+  });
+
   it('of sync strategies encode to the same bytes with and without copying', () => {
     for (const [cluster, length] of [
       [0, 1],

@@ -29,6 +29,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'restores',
       'schedule-model',
       'scripts',
+      'stalls',
       'topics',
       'unordered-store',
     ],

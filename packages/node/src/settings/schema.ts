@@ -271,7 +271,7 @@ export const SETTINGS = {
     flag: 'replace-after',
     type: duration(DAY_MS),
     defaultText: '60000',
-    help: 'How long a voter must be unreachable before a learner replaces it, such as 1m.',
+    help: 'How long a voter must be unreachable or stalled before a learner replaces it, such as 1m.',
   },
   forgetAfterMs: {
     flag: 'forget-after',

@@ -75,6 +75,15 @@ export function catchingUp(text: string): SmaltiError {
   return new SmaltiError('OFFLINE', text, { retryable: true, details: { isCatchingUp: true } });
 }
 
+/** Returns the reason why calls wait on a stalled node. It keeps the code and the details of any other reason. */
+export function stalledReason(text: string, other: SmaltiError | null): SmaltiError {
+  if (other === null) return catchingUp(text);
+  return new SmaltiError(other.code, `${other.message}; ${text}`, {
+    retryable: true,
+    details: other.details,
+  });
+}
+
 /** Creates an error, and adds `why` to its message and as its cause. */
 export function because(
   code: ErrorCode,

@@ -18,15 +18,21 @@ export class DrivenSession implements EngineSession {
   /** The last view of the sync session, which is kept after the session has ended. */
   #view: SessionView;
   readonly #isPaged: boolean;
+  readonly #advanced: () => void;
   #isInstalling = false;
 
-  /** @param installer installs checkpoints; null if this node keeps none. */
+  /**
+   * @param installer installs checkpoints; null if this node keeps none.
+   * @param advanced called whenever the session makes progress.
+   */
   constructor(
     driver: SessionDriver,
     installer: Pick<Installer, 'expect' | 'install'> | null,
     view: SessionView,
     isPaged: boolean,
+    advanced: () => void = () => {},
   ) {
+    this.#advanced = advanced;
     this.epoch = view.epoch;
     this.#driver = driver;
     this.#installer = installer;
@@ -52,8 +58,13 @@ export class DrivenSession implements EngineSession {
     return this.#driver.ask({ type: 'session-commit', epoch: this.epoch, at });
   }
 
-  /** A paged sole voter fetches from its learners between two of its own terms, and the next election would end the session. */
   progressed(): void {
+    this.#advanced();
+    this.#postponeCampaign();
+  }
+
+  /** A paged sole voter fetches from its learners between two of its own terms, and the next election would end the session. */
+  #postponeCampaign(): void {
     if (!this.#isPaged || votersOf(this.#driver.configuration).length !== 1) return;
     this.#driver.step({ type: 'session-progress', epoch: this.epoch, isInstalling: this.#isInstalling });
   }
@@ -81,7 +92,7 @@ export class DrivenSession implements EngineSession {
 
   #setInstalling(isInstalling: boolean): void {
     this.#isInstalling = isInstalling;
-    this.progressed();
+    this.#postponeCampaign();
   }
 
   finish(at: Cursor): string | null {

@@ -67,8 +67,7 @@ export interface CheckpointerDeps {
   quarantine(why: Distrust | null): void;
   emit(news: CheckpointEvent): void;
   /** Required if `options.paging` is set. */
-  readonly paged?: Pick<PagerDeps, 'machine' | 'applier' | 'capture' | 'setFull'> &
-    Pick<Installer, 'repairLocally'>;
+  readonly paged?: Pick<PagerDeps, 'machine' | 'applier' | 'capture'> & Pick<Installer, 'repairLocally'>;
 }
 
 const NO_AGREEMENT = {
@@ -312,6 +311,11 @@ export class Checkpointer {
     const { open } = this.#checkpointsInLog;
     // A voter's checkpoint report stays valid after the voter disconnects.
     if (open === null || !isVoter(open.configuration, member)) this.#deps.reports.forget(member);
+  }
+
+  /** The state of the checkpoint that is being written. */
+  get cutting(): Pick<Cutting, 'isIdle' | 'isThrottled' | 'waitsForSpace' | 'steps'> {
+    return this.#cutting;
   }
 
   /** True while the state is in quarantine. */

@@ -105,6 +105,7 @@ export class Cutting {
   /** How often a paged state machine has taken over a view that was not made from its own data, and how often before the last full pass. */
   #owedFullPasses = 0;
   #paidFullPasses = 0;
+  #steps = 0;
   #closed = false;
 
   constructor(deps: CuttingDeps) {
@@ -123,6 +124,16 @@ export class Cutting {
   /** True while the current checkpoint waits for free disk space. */
   get waitsForSpace(): boolean {
     return this.#job?.waitsForSpace === true;
+  }
+
+  /** True while the current checkpoint pauses for the rate cap. */
+  get isThrottled(): boolean {
+    return this.#job !== null && this.#job.timers.size > 0 && !this.#job.waitsForSpace;
+  }
+
+  /** A counter that grows whenever a checkpoint has read a part of the state, or has completed a write. */
+  get steps(): number {
+    return this.#steps;
   }
 
   /** Makes the next checkpoint read the whole state. */
@@ -342,6 +353,7 @@ export class Cutting {
       do batches.add(cutting(() => cutter.step(STEP_BYTES)));
       while (cutter.result === null && !timeSlice.did(STEP_BYTES));
       job.bytes = bytesBefore + cutter.done + cutter.reused;
+      this.#steps += 1;
       yield* yieldToForeground(clock, scheduler, timeSlice.elapsedMs);
       if (!job.over && batches.bytes >= BATCH_BYTES) yield* batches.write();
       const cappedMs = began + (cutter.done / bytesPerSecond) * 1000 - clock.now();
@@ -361,6 +373,7 @@ export class Cutting {
       try {
         yield* call<void>((done) => submit((error) => done(error, undefined)));
         job.waitsForSpace = false;
+        this.#steps += 1;
         this.#renew(job);
         return;
       } catch (error) {

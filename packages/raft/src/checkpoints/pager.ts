@@ -20,7 +20,7 @@ import { findLostChunk } from './chunk-check.ts';
 
 /** Applying waits for a checkpoint once the overlay exceeds its limit by this factor. */
 const PAUSE_FACTOR = 2;
-/** While no checkpoint can be written, the node counts as full, and applies entries up to this factor. */
+/** While no checkpoint can be written, the node applies entries up to this factor, because one of them may let it free disk space. */
 const STUCK_PAUSE_FACTOR = 4;
 /** The delay before a failed private checkpoint is retried, in milliseconds. */
 const RETRY_MS = 5_000;
@@ -34,8 +34,6 @@ export interface PagerDeps {
   readonly applier: Pick<Applier, 'at' | 'paused' | 'stopped' | 'advance' | 'fail'>;
   /** Takes a snapshot of the state machine at the applied index, for a private checkpoint. @throws any error from the machine. */
   capture(): Captured;
-  /** Reports whether this node's memory must count as full, because its overlay cannot be written. */
-  setFull(isFull: boolean): void;
 }
 
 /** The members of `Cutting` that the pager uses. */
@@ -53,7 +51,7 @@ export class Pager {
   readonly #deps: PagerDeps;
   readonly #cutting: () => PagerCutting;
   #isWaiting = false;
-  #isFull = false;
+  #failure: string | null = null;
   /** No private checkpoint starts before this time. */
   #retryAt = 0;
   /** True from a marker until a checkpoint has made the overlay shrink. Another marker would not help meanwhile. */
@@ -80,6 +78,11 @@ export class Pager {
   /** True while applying waits for a checkpoint. */
   get isWaiting(): boolean {
     return this.#isWaiting;
+  }
+
+  /** Why the last private checkpoint failed; null if a checkpoint has been stored since. */
+  get failure(): string | null {
+    return this.#failure;
   }
 
   /** True if this node needs a checkpoint marker to free its overlay. */
@@ -119,12 +122,8 @@ export class Pager {
   mayApply(): boolean {
     if (this.damage !== null) return false;
     if (!this.#mustWait()) return true;
-    const { context } = this.#deps;
-    // This wait may be long, and another voter may be able to apply.
-    if (!this.#isWaiting && this.#isStuck() && context.consensus.leads)
-      context.platform.scheduler.endOfTurn(() => context.consensus.transfer(null));
     this.#isWaiting = true;
-    context.wake();
+    this.#deps.context.wake();
     return false;
   }
 
@@ -136,6 +135,7 @@ export class Pager {
     // A replay can pass a stored checkpoint while an earlier cut still runs. A database that went back to that cut would lack writes.
     if (captured.at.index < this.#storedAt) return;
     this.#storedAt = captured.at.index;
+    this.#failure = null;
     const before = this.#overlayBytes();
     try {
       captured.machine?.stored?.(paging.views.open(checkpoint), captured.isPrivate);
@@ -163,6 +163,7 @@ export class Pager {
   failed(why: string): void {
     const { context } = this.#deps;
     this.#retryAt = context.platform.clock.now() + RETRY_MS;
+    this.#failure = why;
     if (this.damage === null) context.note('warn', `the changes in memory cannot be written to disk: ${why}`);
   }
 
@@ -193,6 +194,7 @@ export class Pager {
     this.#storedAt = 0;
     this.#isMarkerUnused = false;
     this.#retryAt = 0;
+    this.#failure = null;
   }
 
   status(): PagingStatus {
@@ -211,10 +213,7 @@ export class Pager {
   poll(now: number): number {
     const { applier } = this.#deps;
     this.#warnOfSoleVoter();
-    if (this.damage !== null || applier.paused || applier.stopped) {
-      this.#setFull(false);
-      return Number.POSITIVE_INFINITY;
-    }
+    if (this.damage !== null || applier.paused || applier.stopped) return Number.POSITIVE_INFINITY;
     if (this.#isWaiting && !this.#mustWait()) {
       this.#isWaiting = false;
       applier.advance(0 as Index);
@@ -224,14 +223,7 @@ export class Pager {
     }
     const isOver = this.#exceeds(PAUSE_FACTOR);
     if (isOver && now >= this.#retryAt && this.#cutting().isIdle) this.#cutPrivately();
-    // A retry does not end the refusals: only a smaller overlay does.
-    this.#setFull(isOver && (this.#isFull || this.#isStuck()));
     return isOver && now < this.#retryAt ? this.#retryAt - now : Number.POSITIVE_INFINITY;
-  }
-
-  #setFull(isFull: boolean): void {
-    if (isFull !== this.#isFull) this.#deps.setFull(isFull);
-    this.#isFull = isFull;
   }
 
   #cutPrivately(): void {

@@ -174,6 +174,16 @@ export class Engine {
     return this.#core.commit;
   }
 
+  get isFull(): boolean {
+    return this.#core.disk.full;
+  }
+
+  /** True if this node is catching up, or if its leader has committed more entries. */
+  get lacksEntries(): boolean {
+    const { session, role, leader, announced, commit } = this.#core;
+    return session?.lacks === true || (role === 'follower' && leader !== null && announced > commit);
+  }
+
   get base(): Cursor {
     return this.#core.log.base;
   }
@@ -304,6 +314,10 @@ export class Engine {
         return;
       case 'suspend':
         suspend(core, input.reason);
+        return;
+      case 'stall':
+        if (input.stalled) core.stalled.add(input.member);
+        else core.stalled.delete(input.member);
         return;
       case 'recovered':
         core.reluctant = core.options.reluctant ?? false;

@@ -97,6 +97,8 @@ export type Input =
    * is the peer's term in this group, or 0.
    */
   | { readonly type: 'distrust'; readonly witness: MemberKey | null; readonly term: Term }
+  /** This node or a connected peer has stalled, or its stall has ended. */
+  | { readonly type: 'stall'; readonly member: MemberKey; readonly stalled: boolean }
   /** The cause of a `lasting` step-down has ended. */
   | { readonly type: 'recovered' }
   /** This node must neither lead nor campaign, for the given reason. Null ends the suspension. */

@@ -77,6 +77,11 @@ export function relatedPausesMs({ electionMaxMs }: ElectionTiming): number {
   return 10 * electionMaxMs;
 }
 
+/** Returns the time between two samples of a node's progress. */
+export function progressSampleMs({ electionMinMs }: ElectionTiming): number {
+  return electionMinMs / 2;
+}
+
 // Quiescence
 
 /** Returns the time between a leader's checks of a quiescent group. */

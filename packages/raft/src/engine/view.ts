@@ -62,6 +62,8 @@ export interface PeerView {
   readonly lastContactAt: number;
   /** True if the peer is connected and has answered within the shortest election timeout. */
   readonly responsive: boolean;
+  /** True if the peer reports that it makes no progress. It may still be responsive. */
+  readonly stalled: boolean;
 }
 
 /** A read-only view of an open sync session. */
@@ -109,7 +111,14 @@ export function viewOf(core: Core): EngineView {
       const progress = core.peers.get(key);
       if (progress === undefined) return null;
       const { match, mode, inflightBytes, lastContactAt } = progress;
-      return { match, mode, inflightBytes, lastContactAt, responsive: isResponsive(core, key) };
+      return {
+        match,
+        mode,
+        inflightBytes,
+        lastContactAt,
+        responsive: isResponsive(core, key),
+        stalled: core.stalled.has(key),
+      };
     },
     everNamed: (key) => core.log.everNamed(key, core.commit),
     everNamedIds: () => core.log.everNamedIds(core.commit),

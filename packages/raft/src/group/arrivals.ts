@@ -139,6 +139,7 @@ export class Arrivals implements BondEvents {
       else if (body.type === 'memory') memory.receive(bond, body);
       else if (body.type === 'presence') {
         this.#group.presences.received(bond, body);
+        this.#group.replica?.stalls.update(keyOfBond(bond));
         ownCluster.check();
       } else if (body.type === 'question' || body.type === 'question-reply')
         this.#group.questions.receive(bond, body);

@@ -21,12 +21,15 @@ import type { Watches } from '../machine/watches.ts';
 import type { GroupMarks } from '../marks/group-marks.ts';
 import type { MemberMemory } from '../members/member-memory.ts';
 import type { MemberQuestions } from '../members/member-questions.ts';
+import type { MemberStalls } from '../members/member-stalls.ts';
 import type { Membership } from '../members/membership.ts';
 import type { Presences } from '../members/presences.ts';
 import type { Age } from '../status/age.ts';
 import type { GroupEvents } from '../status/events.ts';
 import type { Health } from '../status/health.ts';
 import type { NodeState } from '../status/node-state.ts';
+import type { ReplicaWork } from '../status/replica-work.ts';
+import type { StallDetector } from '../status/stall-detector.ts';
 import type { MemberTopics } from '../topics/member-topics.ts';
 import type { Bonds } from './bonds.ts';
 import type { GroupContext } from './context.ts';
@@ -89,6 +92,9 @@ export interface ReplicaComponents {
   readonly checkpoints: Checkpointer | null;
   readonly installer: Installer | null;
   readonly skips: CommandSkipper;
+  readonly work: ReplicaWork;
+  readonly detector: StallDetector;
+  readonly stalls: MemberStalls;
   /** Leader only: returns the members that keep a newer machine version from becoming active. */
   versionBlockers(): readonly MemberKey[];
   bonded(peer: MemberKey): void;

@@ -105,6 +105,8 @@ export class Driver implements Consensus {
   /** Probes a full disk for free space. */
   readonly #probe: Retry;
   #proposing = 0;
+  #pendingWrites = 0;
+  #finishedWrites = 0;
   /** True if the current timer tick has had no effect except extending the pulses (keepalives). */
   #quiet = false;
   /** The engine's answer to the request in the current step. */
@@ -217,6 +219,25 @@ export class Driver implements Consensus {
   /** True while a batch proposed on this node is being written. */
   get proposing(): boolean {
     return this.#proposing > 0;
+  }
+
+  /** The number of writes to the log that have not ended. */
+  get pendingWrites(): number {
+    return this.#pendingWrites;
+  }
+
+  /** The number of writes to the log that have succeeded. */
+  get finishedWrites(): number {
+    return this.#finishedWrites;
+  }
+
+  get isFull(): boolean {
+    return this.#engine.isFull;
+  }
+
+  /** True if this node is catching up, or if its leader has committed more entries. */
+  get lacksEntries(): boolean {
+    return this.#engine.lacksEntries;
   }
 
   termAt(index: Index): Term | undefined {
@@ -451,6 +472,7 @@ export class Driver implements Consensus {
       ...(entries.length === 0 ? {} : { entries }),
       ...(hardState === null ? {} : { hardState }),
     };
+    this.#pendingWrites += 1;
     this.#log.write(write, (error) => {
       if (proposal) this.#proposing -= 1;
       this.#settled(seq, error);
@@ -460,6 +482,7 @@ export class Driver implements Consensus {
   #reset(effect: Extract<Effect, { type: 'reset' }>): void {
     const { seq, cursor, hardState, configuration } = effect;
     const done = this.#resetDone;
+    this.#pendingWrites += 1;
     this.#log.resetTo(cursor, hardState, configuration, (error) => {
       this.#settled(seq, error);
       done?.(error);
@@ -467,6 +490,8 @@ export class Driver implements Consensus {
   }
 
   #settled(seq: number, error: SmaltiError | null): void {
+    this.#pendingWrites -= 1;
+    if (error === null) this.#finishedWrites += 1;
     if (error === null) this.step({ type: 'persisted', seq });
     else if (error.code === 'STORAGE_FULL') this.#full(seq);
     else this.#fault(error);

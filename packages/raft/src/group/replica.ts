@@ -4,6 +4,7 @@ import {
   isSnapshotStateMachine,
   type MemberKey,
   type SmaltiError,
+  type SnapshotStore,
 } from '@smalti/core';
 import type { CheckpointReport } from '@smalti/wire';
 import { captureMachine, captureState } from '../checkpoints/capture.ts';
@@ -14,7 +15,7 @@ import { Reports } from '../checkpoints/reports.ts';
 import type { Restored } from '../checkpoints/restore.ts';
 import type { Effect } from '../engine/io.ts';
 import type { Message } from '../engine/messages.ts';
-import { awaitVotersMs } from '../engine/timing.ts';
+import { awaitVotersMs, progressSampleMs } from '../engine/timing.ts';
 import type { GenesisEntry } from '../founding/bootstrap.ts';
 import { Applier } from '../machine/applier.ts';
 import { CommandSkipper } from '../machine/command-skipper.ts';
@@ -22,6 +23,9 @@ import { recordInitialItems } from '../machine/machine-calls.ts';
 import { SkipsInLog } from '../machine/skips-in-log.ts';
 import { Ticker } from '../machine/ticker.ts';
 import { VersionRaiser } from '../machine/version-raiser.ts';
+import { MemberStalls } from '../members/member-stalls.ts';
+import { ReplicaWork } from '../status/replica-work.ts';
+import { StallDetector } from '../status/stall-detector.ts';
 import { ClockWatch } from './clock-watch.ts';
 import type { GroupComponents, ReplicaComponents } from './components.ts';
 import { Driver, type DriverEvent } from './driver.ts';
@@ -41,6 +45,9 @@ export class Replica implements ReplicaComponents {
   readonly checkpoints: Checkpointer | null;
   readonly installer: Installer | null;
   readonly skips: CommandSkipper;
+  readonly work: ReplicaWork;
+  readonly detector: StallDetector;
+  readonly stalls: MemberStalls;
   readonly #group: GroupComponents;
   readonly #skipsInLog: SkipsInLog;
   readonly #reports: Reports;
@@ -72,6 +79,20 @@ export class Replica implements ReplicaComponents {
       group.events.emit({ type: 'skip', ...what });
     });
     this.#clockWatch = new ClockWatch((level, text) => group.note(level, text));
+    const { driver, applier, checkpoints } = this;
+    const views = group.options.checkpoints?.paging?.views;
+    this.work = new ReplicaWork({ driver, applier, checkpoints, views, skipsInLog: this.#skipsInLog });
+    this.detector = new StallDetector(group.platform.clock, progressSampleMs(timing), this.work, () =>
+      this.#sampled(),
+    );
+    this.stalls = new MemberStalls(group, driver, timing);
+  }
+
+  #sampled(): void {
+    const { memory, self } = this.#group;
+    this.stalls.judged(/* mark: own-stall */ this.detector.stall);
+    // The snapshot of a stuck checkpoint may be what fills the memory, and a full voter makes the whole group refuse writes.
+    if (this.detector.checkpointWaitsFor !== null && memory.isAtLimit(self)) this.checkpoints?.spare();
   }
 
   #makeDriver(lastStamp: number): Driver {
@@ -175,7 +196,6 @@ export class Replica implements ReplicaComponents {
             applier.at,
             this.driver.groupTime,
           ),
-        setFull: (isFull) => group.memory.setExhausted(isFull),
         repairLocally: (done) => this.installer?.repairLocally(done) === true,
       },
       safeToPrune: () => group.sync?.safeToPrune() ?? null,
@@ -188,10 +208,15 @@ export class Replica implements ReplicaComponents {
     const group = this.#group;
     const { checkpoints, machine, log } = group.options;
     if (checkpoints === null || !isSnapshotStateMachine(machine)) return null;
+    const get: SnapshotStore['get'] = (name, done) =>
+      checkpoints.store.get(name, (error, bytes) => {
+        if (bytes != null) this.work.syncAdvanced();
+        done(error, bytes);
+      });
     return new Installer({
       ...group.platform,
       machine,
-      store: checkpoints.store,
+      store: { ...checkpoints.store, get },
       views: checkpoints.paging?.views,
       isRepair: () => this.checkpoints?.isQuarantined === true,
       findSkips: (index, done) => this.#skipsInLog.searchBack({ ...group.platform, log }, index, done),
@@ -328,6 +353,8 @@ export class Replica implements ReplicaComponents {
       const report = { cut: null, format: 0, wanted: 0 as Index, ...this.#about() };
       if (this.#reports.sendIfDue(clock.now(), report) < Number.POSITIVE_INFINITY) this.#again.later();
     }
+    this.detector.poll();
+    this.stalls.poll();
   }
 
   versionBlockers(): readonly MemberKey[] {
@@ -336,11 +363,13 @@ export class Replica implements ReplicaComponents {
 
   bonded(peer: MemberKey): void {
     this.#reports.bonded(peer);
+    this.stalls.update(peer);
   }
 
   unbonded(peer: MemberKey): void {
     this.#reports.unbonded(peer);
     this.checkpoints?.unbonded(peer);
+    this.stalls.update(peer);
   }
 
   reported(from: MemberKey, report: CheckpointReport): void {
@@ -366,8 +395,9 @@ export class Replica implements ReplicaComponents {
    * Called once, after the other components have been connected to this replica.
    */
   begin(restored: Restored): void {
-    const { options, platform } = this.#group;
+    const { options, platform, bonds } = this.#group;
     if (options.log.base.index === 0) recordInitialItems(options.machine, platform.logger);
+    for (const [peer] of bonds.entries()) this.stalls.update(peer);
     if (restored.type !== 'log') this.applier.pause();
     if (restored.type === 'checkpoint') {
       // Everything in the checkpoint is committed, even if the log's commit index is lower.
@@ -398,6 +428,8 @@ export class Replica implements ReplicaComponents {
     this.skips.close(why);
     this.installer?.close();
     this.#again.close();
+    this.detector.close();
+    this.stalls.close();
     this.driver.close();
     this.applier.stop();
     this.#ticker.close();

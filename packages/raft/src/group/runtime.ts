@@ -17,7 +17,7 @@ import {
 } from '@smalti/core';
 import type { GroupMessage } from '@smalti/wire';
 import type { GroupLimits } from '../api/defaults.ts';
-import { cannotBegin, catchingUp, offlineReasonOf, skipRefused } from '../api/errors.ts';
+import { cannotBegin, catchingUp, offlineReasonOf, skipRefused, stalledReason } from '../api/errors.ts';
 import type { Platform, Role } from '../api/options.ts';
 import type { SkipOptions, SkippedCommand } from '../api/skips.ts';
 import type { Position } from '../api/when.ts';
@@ -50,6 +50,7 @@ import { describeCatchUp } from '../status/catch-up-text.ts';
 import { type CurrentGroupState, GroupEvents } from '../status/events.ts';
 import { Health } from '../status/health.ts';
 import { NodeState } from '../status/node-state.ts';
+import { describeStall } from '../status/stall-detector.ts';
 import { ViewEvents } from '../status/view-events.ts';
 import { MemberTopics } from '../topics/member-topics.ts';
 import { Arrivals } from './arrivals.ts';
@@ -219,6 +220,12 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
   }
 
   offlineReason(): SmaltiError | null {
+    const reason = this.#waitReason();
+    const stall = this.health.answers ? (this.replica?.detector.stall ?? null) : null;
+    return stall === null ? reason : stalledReason(`this node is ${describeStall(stall)}`, reason);
+  }
+
+  #waitReason(): SmaltiError | null {
     const unsafe = this.online ? this.membership.readiness.reason : this.ownCluster.foreignPeers.suspension;
     const catchUp = this.#catchUpText();
     const hasLeader = this.nodeState.leader !== null;
@@ -355,7 +362,8 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
     const { replica, health } = this;
     if (replica === null || health.over) return;
     const { driver } = replica;
-    const mayAppend = replica.tickBeforeCommands();
+    // Commands that no majority can apply would only time out, and fill the disks that the nodes may be waiting for.
+    const mayAppend = replica.tickBeforeCommands() && !(health.answers && replica.stalls.isGroupStalled);
     // Flush reads first, because a read may need a tick entry, which must precede the commands sent after that read.
     this.reads.flush();
     if (driver.leads) this.backlog.update(driver.last.index, driver.commit);

@@ -32,7 +32,9 @@ export function syncPortOf(group: GroupComponents, replica: ReplicaComponents): 
     engineSession: (epoch) => {
       const { syncSession } = driver;
       return syncSession?.epoch === epoch
-        ? new DrivenSession(driver, installer, syncSession, machine.views !== null)
+        ? new DrivenSession(driver, installer, syncSession, machine.views !== null, () =>
+            replica.work.syncAdvanced(),
+          )
         : null;
     },
     committed: () => nodeState.position('committed'),

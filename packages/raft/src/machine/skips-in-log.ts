@@ -51,6 +51,8 @@ export interface LogSearchDeps {
  * indexes agreed checkpoints beyond the applied index.
  */
 export class SkipsInLog {
+  /** The number of entries that the searches have read. */
+  searchedEntries = 0;
   readonly #consensus: Pick<Consensus, 'termAt' | 'commit'>;
   /** True if the log contains any skip. */
   hasSkips = false;
@@ -83,7 +85,10 @@ export class SkipsInLog {
     this.#lastMarker = deps.log.base.index;
     // Entry 1 is the genesis entry.
     this.#searchedAfter = after;
-    const take = (entries: readonly Entry[]): void => this.written(entries);
+    const take = (entries: readonly Entry[]): void => {
+      this.searchedEntries += entries.length;
+      this.written(entries);
+    };
     readEntries(deps, Math.max(after, 1), deps.log.last.index, take, (error) => {
       this.#complete = error === null;
       done(error);
@@ -93,6 +98,7 @@ export class SkipsInLog {
   /** Finds the skips between `after` and the start of the first search, before a repair applies those entries. */
   searchBack(deps: LogSearchDeps, after: Index, done: (error: SmaltiError | null) => void): void {
     const take = (entries: readonly Entry[]): void => {
+      this.searchedEntries += entries.length;
       for (const entry of entries) if (entry.kind === EntryKind.skip) this.#noteSkip(entry);
     };
     readEntries(deps, Math.max(after, 1), this.#searchedAfter, take, done);

@@ -223,14 +223,18 @@ export class ChangePlanner {
     const isClosing = remove && facts.isEphemeral(key);
     // A learner at its memory limit blocks writes that grow the state. That is no loss if this voter does too, or is the last one.
     const acceptsFull = isClosing && (count === 1 || facts.isFull(key));
-    const candidates = this.#candidates(view, acceptsFull).filter(
-      (member) => !(mayReturn && facts.isEphemeral(keyOf(member))),
-    );
-    const next = candidates.find((member) => isCaughtUp(view, view.peerOf(keyOf(member))));
-    if (next !== undefined)
-      return this.#startRetirement(view, key, [{ type: 'promote', node: keyOf(next) }, own]);
     // The data would be lost with the last voter, which may have asked with `force` while other voters remained.
     const isLast = isClosing && count === 1;
+    const candidates = this.#candidates(view, acceptsFull)
+      .filter((member) => !(mayReturn && facts.isEphemeral(keyOf(member))))
+      .filter((member) => isLast || !facts.isStalled(keyOf(member)));
+    const next =
+      candidates.find((member) => isCaughtUp(view, view.peerOf(keyOf(member)))) ??
+      candidates.find(
+        (member) => facts.isStalled(keyOf(member)) && view.matchOf(keyOf(member)) === view.last.index,
+      );
+    if (next !== undefined)
+      return this.#startRetirement(view, key, [{ type: 'promote', node: keyOf(next) }, own]);
     if (force && !isLast) return this.#startRetirement(view, key, [own]);
     const behind = candidates[0] ?? (isLast ? this.#reconnecting(view) : undefined);
     if (behind !== undefined)
@@ -256,7 +260,11 @@ export class ChangePlanner {
     if (key !== self) return this.#start([key], changes, false);
     const target = targetOf(view.configuration, changes);
     if ('reason' in target) return target;
-    if (!hasQuorum(target, (voter) => view.peerOf(voter)?.responsive === true)) {
+    // A stalled leader is no loss to the other voters, and the last voter has no better choice.
+    const acceptsStalled = this.#facts.isStalled(self) || view.configuration.voters.length === 1;
+    const isUp = (voter: MemberKey): boolean =>
+      view.peerOf(voter)?.responsive === true && (acceptsStalled || !this.#facts.isStalled(voter));
+    if (!hasQuorum(target, isUp)) {
       return {
         reason: 'quorum-at-risk',
         text: `without ${memberId(key)}, too few voters would respond for a quorum`,
@@ -328,6 +336,8 @@ export class ChangePlanner {
     });
     if (silent.length > /* mark: tolerated-silent-voters */ 0)
       return `the leader cannot reach the voters ${silent.map(({ id }) => id).join(', ')}`;
+    const stalled = view.configuration.voters.filter((member) => this.#facts.isStalled(keyOf(member)));
+    if (stalled.length > 0) return `these voters are stalled: ${stalled.map(({ id }) => id).join(', ')}`;
     const isCandidate = this.#candidates(view).some((member) => keyOf(member) === key);
     return isCandidate && isCaughtUp(view, view.peerOf(key)) ? null : 'this node cannot replace a voter yet';
   }

@@ -37,9 +37,6 @@ export class MemberMemory implements GroupMemory {
   readonly #spare: () => void;
   readonly #peerReports = new Map<MemberKey, PeerReport>();
   #own: MemoryUse | null = null;
-  /** The last use that the program has reported. `#own` differs from it while the memory counts as exhausted. */
-  #reported: MemoryUse = { used: 0, limit: Number.MAX_SAFE_INTEGER };
-  #isExhausted = false;
   /** The last report that this node sent. */
   #lastSent: Omit<Memory, 'type'> | null = null;
   /** False if no member can be at its memory limit. This is the fast path, because `full` is read for every command. */
@@ -71,16 +68,8 @@ export class MemberMemory implements GroupMemory {
       const text = `invalid memory report of ${used} bytes used and a limit of ${limit}: both must be integers, and the limit at least 1`;
       throw new SmaltiError('BAD_OPTION', text);
     }
-    this.#reported = { used, limit };
+    this.#own = { used, limit };
     if (used >= limit * CRITICAL_LIMIT_FACTOR) this.#spare();
-    this.setExhausted(this.#isExhausted);
-  }
-
-  /** Makes this node count as full whatever its use, or ends that. A paged node that cannot write its changes must not grow. */
-  setExhausted(isExhausted: boolean): void {
-    const { used, limit } = this.#reported;
-    this.#isExhausted = isExhausted;
-    this.#own = { used: isExhausted ? Math.max(used, limit) : used, limit };
     this.#changed();
   }
 
@@ -88,6 +77,12 @@ export class MemberMemory implements GroupMemory {
   useOf(key: MemberKey): MemoryUse | null {
     const use = key === this.#context.self ? this.#own : (this.#peerReports.get(key) ?? null);
     return use === null ? null : { used: use.used, limit: use.limit };
+  }
+
+  /** Returns true if a member or this node has reported reaching its memory limit. */
+  isAtLimit(key: MemberKey): boolean {
+    const use = this.useOf(key);
+    return use !== null && use.used >= use.limit;
   }
 
   /** Sends this node's report to a new peer. */

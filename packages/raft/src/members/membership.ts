@@ -86,10 +86,8 @@ export class Membership {
       unknown,
     };
     const facts: MemberFacts = {
-      isFull: (key) => {
-        const use = memory.useOf(key);
-        return use !== null && use.used >= use.limit;
-      },
+      isFull: (key) => memory.isAtLimit(key),
+      isStalled: (key) => presences.of(key).stalled === true,
       isLeaving: (key) => presences.of(key).leaving,
       isEphemeral: (key) => {
         if (key === context.self) return options.ephemeral;

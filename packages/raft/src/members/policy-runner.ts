@@ -19,6 +19,7 @@ const UNREPLACED_WARNING_INTERVALS = 70;
 export interface MemberFacts {
   /** Returns true if the member has reported reaching its memory limit. */
   isFull(key: MemberKey): boolean;
+  isStalled(key: MemberKey): boolean;
   isLeaving(key: MemberKey): boolean;
   /** Returns true if the member's process is ephemeral. For a member that has not been connected, the configuration decides. */
   isEphemeral(key: MemberKey): boolean;
@@ -30,10 +31,13 @@ export interface MemberFacts {
   targetVoters(): number | null;
 }
 
-/** Returns true if a follower responds, and has nearly the whole committed log. */
+/** Returns true if a follower responds, is not stalled, and has nearly the whole committed log. */
 export function isCaughtUp(view: EngineView, peer: PeerView | null): boolean {
   return (
-    peer?.responsive === true && peer.mode === 'replicate' && view.commit - peer.match <= MAX_LAG_ENTRIES
+    peer?.responsive === true &&
+    !peer.stalled &&
+    peer.mode === 'replicate' &&
+    view.commit - peer.match <= MAX_LAG_ENTRIES
   );
 }
 
@@ -44,8 +48,9 @@ export class PolicyRunner {
   readonly #everyMs: number;
   readonly #facts: MemberFacts;
   readonly #audit: AuditCallback;
-  /** The time since which each member has been silent; the next map holds the time since which it has been caught up. */
+  /** The time since which each member has been silent, stalled, and caught up. */
   readonly #silent = new Map<MemberKey, number>();
+  readonly #stalled = new Map<MemberKey, number>();
   readonly #close = new Map<MemberKey, number>();
   /** The silent voters of which this node has warned. */
   #unreplaced: readonly MemberKey[] = [];
@@ -72,6 +77,7 @@ export class PolicyRunner {
       this.#timer?.cancel();
       this.#timer = null;
       this.#silent.clear();
+      this.#stalled.clear();
       this.#close.clear();
     } else if (this.#timer === null) this.#arm();
   }
@@ -92,8 +98,8 @@ export class PolicyRunner {
       }
       const others = this.#others(view);
       // Check less often if all members respond and none awaits promotion, because a node may have many groups to check.
-      const isSettled = others.every(({ role, member, silentMs }) => {
-        return silentMs === 0 && (role === 'voter' || member.preference === 'observer');
+      const isSettled = others.every(({ role, member, silentMs, stalledMs }) => {
+        return silentMs === 0 && stalledMs === 0 && (role === 'voter' || member.preference === 'observer');
       });
       this.#arm(isSettled ? STABLE_INTERVAL_FACTOR * this.#everyMs : this.#everyMs);
       this.#runPolicy(view, others);
@@ -155,7 +161,7 @@ export class PolicyRunner {
     const now = this.#context.platform.clock.now();
     const others: MemberView[] = [];
     const members = new Set(membersOf(view.configuration).map(keyOf));
-    for (const since of [this.#silent, this.#close]) {
+    for (const since of [this.#silent, this.#stalled, this.#close]) {
       for (const key of since.keys()) if (!members.has(key)) since.delete(key);
     }
     for (const member of membersOf(view.configuration)) {
@@ -173,6 +179,7 @@ export class PolicyRunner {
         member,
         role,
         silentMs,
+        stalledMs: lasting(this.#stalled, key, this.#facts.isStalled(key), now),
         lag,
         closeMs,
         full: this.#facts.isFull(key),

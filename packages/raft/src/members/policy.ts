@@ -8,6 +8,8 @@ export interface MemberView {
   readonly role: 'voter' | 'learner';
   /** How long the member has not responded, in milliseconds, or 0. It is counted from this leader's election at the earliest. */
   readonly silentMs: number;
+  /** How long the member has reported that it is stalled, in milliseconds, or 0. It is counted like `silentMs`, and independently of it. */
+  readonly stalledMs?: number;
   /** The number of committed entries that the member lacks. */
   readonly lag: number;
   /** How long the member has been responding and keeping up with the log, in milliseconds; 0 if it is not. */
@@ -77,7 +79,7 @@ export interface AutopilotOptions {
   readonly maxVoters?: number;
   /** How long a learner must keep up before it is promoted, in milliseconds. Default 2,000. */
   readonly promoteAfterMs?: number;
-  /** How long a voter must be silent before a learner replaces it, in milliseconds. Default 60,000. */
+  /** How long a voter must be silent or stalled before a learner replaces it, in milliseconds. Default 60,000. */
   readonly replaceAfterMs?: number;
   /** How long an observer must be silent before it is removed, in milliseconds. Default one hour. */
   readonly forgetAfterMs?: number;
@@ -93,6 +95,7 @@ export interface AutopilotOptions {
  * - Silent voters are demoted above the target number of voters. Below it, only an ephemeral voter that stopped cleanly is demoted.
  * - A node that lost its disk replaces its old incarnation once it has caught up.
  * - Silent observers and ephemeral learners are removed.
+ * - A stalled member is never promoted or removed. A stalled voter counts as lost after `replaceAfterMs`.
  *
  * @throws SmaltiError `BAD_OPTION` if `maxVoters` is even, because one voter fewer tolerates as many failures.
  */
@@ -138,10 +141,19 @@ function countEphemeralVoters(view: MembershipView): number {
   return votersOf(view).filter(({ ephemeral }) => ephemeral).length + Number(view.ephemeral ?? false);
 }
 
+/** Returns how long a member has been silent or stalled, in milliseconds, or 0. */
+function downMs({ silentMs, stalledMs = 0 }: MemberView): number {
+  return Math.max(silentMs, stalledMs);
+}
+
 /** Returns true for a learner that may be promoted once it has caught up. */
-function mayVote({ role, member, full = false, leaving = false }: MemberView): boolean {
+function mayVote({ role, member, full = false, leaving = false, stalledMs }: MemberView): boolean {
   return (
-    role === 'learner' && member.preference !== 'observer' && !full && /* mark: learner-is-staying */ !leaving
+    role === 'learner' &&
+    member.preference !== 'observer' &&
+    !full &&
+    !stalledMs &&
+    /* mark: learner-is-staying */ !leaving
   );
 }
 
@@ -166,7 +178,7 @@ export function voteRank(of: Pick<MemberView, 'member' | 'ephemeral' | 'demoted'
  */
 function mayYield(voter: MemberView, view: MembershipView, settings: Settings): boolean {
   if (/* mark: may-yield-vote */ voter.ephemeral) return true;
-  if (voter.departed || voter.silentMs < Math.max(1, settings.replaceAfterMs)) return false;
+  if (voter.departed || downMs(voter) < Math.max(1, settings.replaceAfterMs)) return false;
   const all = view.configuration.voters.length;
   return all - countEphemeralVoters(view) !== Math.floor(all / 2) + 1;
 }
@@ -196,7 +208,8 @@ function retire(view: MembershipView): MemberChange[] | null {
 function restore(view: MembershipView, settings: Settings): MemberChange[] | null {
   for (const { key, member } of reserve(view, settings)) {
     const old = votersOf(view).find((voter) => voter.member.id === member.id);
-    if (old !== undefined && old.silentMs >= settings.promoteAfterMs) return [{ type: 'promote', node: key }];
+    if (old !== undefined && !old.stalledMs && old.silentMs >= settings.promoteAfterMs)
+      return [{ type: 'promote', node: key }];
   }
   return null;
 }
@@ -211,9 +224,13 @@ function newcomers(view: MembershipView, settings: Settings): MemberView[] {
 function lostVoters(view: MembershipView, settings: Settings, isImpatient = false): MemberView[] {
   const { promoteAfterMs, replaceAfterMs } = settings;
   return votersOf(view)
-    .filter(({ silentMs, ephemeral = false, departed = false }) => {
-      const isSoon = isImpatient || ephemeral || departed;
-      return silentMs > 0 && silentMs >= (isSoon ? Math.min(promoteAfterMs, replaceAfterMs) : replaceAfterMs);
+    .filter((voter) => {
+      // A stalled voter is running, although it is silent too if its disk cannot store a new term.
+      const isSoon = !voter.stalledMs && (isImpatient || voter.ephemeral || voter.departed);
+      return (
+        downMs(voter) > 0 &&
+        downMs(voter) >= (isSoon ? Math.min(promoteAfterMs, replaceAfterMs) : replaceAfterMs)
+      );
     })
     .sort((a, b) => voteRank(b) - voteRank(a));
 }
@@ -270,9 +287,9 @@ function dropClosed(view: MembershipView): MemberChange[] | null {
   return closed === undefined ? null : [{ type: 'demote', node: closed.key }];
 }
 
-/** Promotes learners, but not while a voter is silent or leaving: that would raise the quorum just as a voter is lost. */
+/** Promotes learners, but not while a voter is silent, stalled or leaving: that would raise the quorum just as a voter is lost. */
 function grow(view: MembershipView, settings: Settings): MemberChange[] | null {
-  if (view.leaving || votersOf(view).some(({ silentMs, leaving }) => silentMs > 0 || leaving)) return null;
+  if (view.leaving || votersOf(view).some((voter) => downMs(voter) > 0 || voter.leaving)) return null;
   const ready = growth(view, settings);
   return ready.length === 0 ? null : ready.map(({ key }) => ({ type: 'promote', node: key }));
 }
@@ -285,7 +302,7 @@ function leavingFirst(a: MemberView, b: MemberView): number {
 function weakest(voters: readonly MemberView[]): MemberView | undefined {
   return voters.toSorted(
     (a, b) =>
-      b.silentMs - a.silentMs ||
+      downMs(b) - downMs(a) ||
       leavingFirst(a, b) ||
       voteRank(b) - voteRank(a) ||
       b.lag - a.lag ||
@@ -326,8 +343,8 @@ function forget(view: MembershipView, settings: Settings): MemberChange[] | null
   if (view.leaving) return null;
   const { forgetAfterMs, promoteAfterMs } = settings;
   const ephemeralMs = Math.max(1, Math.min(forgetAfterMs, EPHEMERAL_SILENCE_FACTOR * promoteAfterMs));
-  const gone = view.others.filter(({ role, member, silentMs, ephemeral }) => {
-    if (role !== 'learner') return false;
+  const gone = view.others.filter(({ role, member, silentMs, stalledMs, ephemeral }) => {
+    if (role !== 'learner' || stalledMs) return false;
     return ephemeral
       ? silentMs >= ephemeralMs
       : member.preference === 'observer' && silentMs >= forgetAfterMs;

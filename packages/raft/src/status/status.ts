@@ -16,6 +16,7 @@ import type { GroupStatus, MemberStatus } from '../api/status.ts';
 import { isVoter } from '../engine/state/quorum.ts';
 import type { EngineView } from '../engine/view.ts';
 import type { GroupComponents } from '../group/components.ts';
+import { describeStall } from './stall-detector.ts';
 
 export function statusOf(group: GroupComponents): GroupStatus {
   const { self, options, health, commands, reads, bonds, memory, ownCluster, replica, sync } = group;
@@ -47,6 +48,7 @@ export function statusOf(group: GroupComponents): GroupStatus {
             view,
             self,
             (key) => bonds.get(key) !== undefined,
+            (key) => !health.over && replica?.stalls.has(key) === true,
             (key) => memory.useOf(key),
             platform.clock.now(),
           ),
@@ -59,6 +61,7 @@ export function statusOf(group: GroupComponents): GroupStatus {
     ...(settingsBlockers.length === 0 ? {} : { settingsBlockedBy: settingsBlockers }),
     unsafe: group.nodeState.online ? group.membership.readiness.reason : null,
     trouble: troubleOf(group, machineFailure),
+    stall: health.over ? null : (replica?.detector.stall ?? null),
     doubt: view?.doubt ?? log.hardState.doubt,
     ageMs: group.ageMs(),
     clock: replica?.driver.clock ?? { groupTime: null, aheadMs: null },
@@ -97,7 +100,18 @@ function troubleOf(group: GroupComponents, machineFailure: MachineFailureStatus 
   const failure = group.sync?.status().failure ?? null;
   if (failure !== null) return `cannot catch up: ${failure.message}`;
   const doubt = doubtOf(group);
-  return doubt ?? uncountedText(group) ?? view.slowness ?? alarm ?? divergence;
+  const cause = doubt ?? uncountedText(group);
+  const progress = describeProgress(group);
+  if (cause !== null && progress !== null) return `${cause}; ${progress}`;
+  return cause ?? progress ?? view.slowness ?? alarm ?? divergence;
+}
+
+/** Describes a stall, or a checkpoint that does not advance; null if there is neither. */
+function describeProgress({ replica, health }: GroupComponents): string | null {
+  if (replica === null || health.over) return null;
+  const { stall, checkpointWaitsFor } = replica.detector;
+  if (stall !== null) return describeStall(stall);
+  return checkpointWaitsFor === null ? null : `its log is not compacted: it waits for ${checkpointWaitsFor}`;
 }
 
 /** Describes what an uninitialized node is waiting for, when the node will not bootstrap a cluster itself. */
@@ -160,6 +174,7 @@ function membersStatus(
   view: EngineView,
   self: MemberKey,
   isBonded: (key: MemberKey) => boolean,
+  isStalled: (key: MemberKey) => boolean,
   memoryOf: (key: MemberKey) => MemoryUse | null,
   now: number,
 ): MemberStatus[] {
@@ -182,6 +197,7 @@ function membersStatus(
       ephemeral: view.configuration.extension?.ephemeral.includes(key) ?? false,
       bonded: isBonded(key),
       heard: key === self || (peer?.responsive ?? isBonded(key)),
+      stalled: isStalled(key),
       match,
       lag: match === null ? null : Math.max(0, view.last.index - match),
       mode: peer?.mode ?? null,

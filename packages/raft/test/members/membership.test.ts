@@ -116,6 +116,7 @@ it('a policy makes no decision between losing leadership and being notified of i
     isEphemeral: no,
     hasDeparted: no,
     isDemoted: no,
+    isStalled: () => false,
     targetVoters: () => null,
   };
   const runner = new PolicyRunner(context as never, { decide }, 10, facts, null);

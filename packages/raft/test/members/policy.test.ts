@@ -162,3 +162,33 @@ it.each<[string, Case, string]>([
 ])('the autopilot %s', (_, group, expected) => {
   expect(decide(group)).toBe(expected);
 });
+
+const stalledFor = (stalledMs: number, silentMs = 0) => ({ stalledMs, silentMs, closeMs: 0 });
+
+it.each<[string, Case, string]>([
+  ['keeps its vote at first', { voters: 'a b c', learners: 'd', states: { c: stalledFor(59_000) } }, ''],
+  [
+    'is swapped after replaceAfterMs',
+    { voters: 'a b c', learners: 'd', states: { c: stalledFor(60_000) } },
+    'promote d, demote c',
+  ],
+  [
+    'is not swapped sooner if it is ephemeral and silent',
+    { voters: 'e1 e2 e3', learners: 'e4', states: { e3: stalledFor(9_000, 9_000) } },
+    '',
+  ],
+  [
+    'keeps the group from growing',
+    { voters: 'a b c', learners: 'd f', target: 5, states: { c: stalledFor(9_000) } },
+    '',
+  ],
+  ['is not promoted', { voters: 'a b c', learners: 'd', states: { c: LOST, d: { stalledMs: 1 } } }, ''],
+  ['is not removed', { voters: 'a b c', learners: 'e1', states: { e1: stalledFor(1e8, 1e8) } }, ''],
+  [
+    'is the first to go from an even number of voters',
+    { voters: 'a b c d', states: { b: stalledFor(1) } },
+    'demote b',
+  ],
+])('a stalled member %s', (_, group, changes) => {
+  expect(decide(group)).toBe(changes);
+});

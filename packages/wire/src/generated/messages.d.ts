@@ -422,6 +422,12 @@ export namespace smalti {
                 /** Presence observer. */
                 observer: boolean;
 
+                /** Presence stalled. */
+                stalled: boolean;
+
+                /** Presence applied. */
+                applied: number;
+
                 /**
                  * Creates a new Presence instance using the specified properties.
                  * @param [properties] Properties to set
@@ -465,6 +471,12 @@ export namespace smalti {
 
                     /** Presence observer */
                     observer?: (boolean|null);
+
+                    /** Presence stalled */
+                    stalled?: (boolean|null);
+
+                    /** Presence applied */
+                    applied?: (number|null);
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

@@ -598,6 +598,8 @@ export const smalti = $root.smalti = (() => {
                 Presence.prototype.discovered = $util.emptyArray;
                 Presence.prototype.permitted = false;
                 Presence.prototype.observer = false;
+                Presence.prototype.stalled = false;
+                Presence.prototype.applied = 0;
 
                 Presence.create = function(properties) {
                     return new Presence(properties);
@@ -619,6 +621,10 @@ export const smalti = $root.smalti = (() => {
                         writer.uint32(24).bool(message.permitted);
                     if (message.observer != null && $Object.hasOwnProperty.call(message, "observer") && message.observer !== false)
                         writer.uint32(32).bool(message.observer);
+                    if (message.stalled != null && $Object.hasOwnProperty.call(message, "stalled") && message.stalled !== false)
+                        writer.uint32(40).bool(message.stalled);
+                    if (message.applied != null && $Object.hasOwnProperty.call(message, "applied") && (typeof message.applied === "object" ? message.applied.low || message.applied.high : message.applied !== 0))
+                        writer.uint32(48).uint64(message.applied);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -685,6 +691,24 @@ export const smalti = $root.smalti = (() => {
                                     message.observer = value;
                                 else
                                     delete message.observer;
+                                continue;
+                            }
+                        case 5: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.bool())
+                                    message.stalled = value;
+                                else
+                                    delete message.stalled;
+                                continue;
+                            }
+                        case 6: {
+                                if (wireType !== 0)
+                                    break;
+                                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
+                                    message.applied = value;
+                                else
+                                    delete message.applied;
                                 continue;
                             }
                         }

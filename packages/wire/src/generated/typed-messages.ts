@@ -329,6 +329,8 @@ export function readGroupMessage(message: smalti.group.v1.GroupMessage, body: No
         discovered: raw.discovered as unknown as readonly MemberKey[],
         permitted: raw.permitted,
         observer: raw.observer,
+        stalled: raw.stalled || undefined,
+        applied: (raw.applied || undefined) as Index | undefined,
       };
     }
     case 'topicBatch': {
@@ -450,6 +452,10 @@ export interface Presence {
   readonly permitted: boolean;
   /** With `discovered`: true if the sender never votes. */
   readonly observer: boolean;
+  /** True if the sender has entries to store or to apply, and finishes none. Releases up to 0.5.0 neither send nor read it. */
+  readonly stalled?: boolean | undefined;
+  /** While the sender's leader is stalled: the sender's applied index, by which that leader chooses a successor. Otherwise 0. */
+  readonly applied?: Index | undefined;
 }
 
 /** Since version 3: published messages and changes of the sender's subscribers, on the bulk lane. None is sent before a TopicAck has arrived. */

@@ -190,7 +190,7 @@ describe('paged nodes', () => {
     await cluster.expectHealthy(600);
   });
 
-  it('count as full while a full disk keeps the overlay in memory, and then hand over the leadership and wait', async () => {
+  it('go on applying while a full disk keeps the overlay in memory, and then hand over the leadership and wait', async () => {
     const cluster = await new Cluster(3, () => ({ paging: { overlayBytes: 4_096 } })).ready();
     const { id, group } = await cluster.untilLeader();
     const store = cluster.store(id);
@@ -198,16 +198,15 @@ describe('paged nodes', () => {
     store.put = (_, done) =>
       cluster.sim.node(id).ports.scheduler.endOfTurn(() => done(new SmaltiError('STORAGE_FULL', 'full')));
     for (let i = 0; i < 6; i++) await cluster.add(10 * i, 10 * i + 10);
-    expect([group.memory.full, cluster.paging(id)?.waiting]).toEqual([[id], false]);
+    expect([group.memory.full, cluster.paging(id)?.waiting]).toEqual([[], false]);
     const { group: follower } = (await cluster.followers())[0];
     for (let i = 6; i < 10; i++)
       await cluster.sim.complete(follower.execute(counters.command('add', [10 * i, 10 * i + 10])));
-    await cluster.sim.runFor(1_000);
+    await cluster.sim.runFor(8_000);
     expect([cluster.leader?.id === id, cluster.paging(id)?.waiting]).toEqual([false, true]);
     expect(cluster.paging(id)?.overlayBytes).toBeLessThan(5 * 4_096);
     store.put = put;
     await cluster.sim.runFor(10_000);
-    expect(group.memory.full).toEqual([]);
     await cluster.expectHealthy(100);
   });
 });

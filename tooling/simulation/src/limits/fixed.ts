@@ -73,6 +73,8 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
   'used only by a state machine with calendar time, whose rules have their own tests': ['raft/calendar'],
   'an assumption about the rates of clocks, which bounds no resource': ['raft/group-time:MAX_DRIFT'],
   'a fraction of a sampled limit, or of the election timeouts': [
+    'raft/member-stalls',
+    'raft/stall-detector',
     'raft/reads:SLOW_REPLY_TIMEOUTS',
     'raft/group-time:MONOTONIC_RATE',
     'raft/group-time:JUMP_MS',

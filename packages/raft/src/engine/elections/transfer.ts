@@ -15,21 +15,38 @@ export function isResponsive(core: Core, key: MemberKey): boolean {
   return progress?.bonded === true && core.now < progress.lastContactAt + core.options.electionMinMs;
 }
 
-/** Returns the possible successors, best first: those with preference `normal` before the others, then by match index. */
+/** Returns true if the member is responsive and not stalled. */
+export function isHealthy(core: Core, key: MemberKey): boolean {
+  return isResponsive(core, key) && !core.stalled.has(key);
+}
+
+/** A stalled voter may succeed only a stalled leader, which may have to become a follower in order to repair its state. */
+function maySucceed(core: Core, successor: MemberKey, leader: MemberKey): boolean {
+  return !core.stalled.has(successor) || core.stalled.has(leader);
+}
+
+/** Returns the possible successors, best first: stalled ones last, those with preference `normal` before the others, then by match index. */
 export function successors(core: Core, may: (key: MemberKey) => boolean): MemberKey[] {
   const { voters } = core.log.configuration;
   return voters
     .filter((member) => {
       const key = keyOf(member);
       const { mode } = core.peers.get(key) ?? {};
-      return key !== core.options.self && mode === 'replicate' && isResponsive(core, key) && may(key);
+      return (
+        key !== core.options.self &&
+        mode === 'replicate' &&
+        isResponsive(core, key) &&
+        maySucceed(core, key, core.options.self) &&
+        may(key)
+      );
     })
     .map((member) => ({
       key: keyOf(member),
+      stalled: core.stalled.has(keyOf(member)) ? 1 : 0,
       reluctant: member.preference === 'normal' ? 0 : 1,
       match: core.peers.get(keyOf(member))?.match ?? 0,
     }))
-    .sort((a, b) => a.reluctant - b.reluctant || b.match - a.match)
+    .sort((a, b) => a.stalled - b.stalled || a.reluctant - b.reluctant || b.match - a.match)
     .map(({ key }) => key);
 }
 
@@ -50,6 +67,7 @@ export function beginTransfer(
   }
   const [best] = successors(core, (key) => may(key) && (to === null || key === to));
   if (best === undefined) {
+    if (to !== null && core.stalled.has(to)) return `${to} is stalled`;
     return to === null
       ? 'no other voter is up to date enough to lead'
       : `${to} is unreachable or too far behind`;
@@ -87,6 +105,7 @@ export function mayTakeOver(core: Core, from: MemberKey): boolean {
     core.leader === from &&
     core.session === null &&
     !core.unfit &&
+    maySucceed(core, core.options.self, from) &&
     !core.disk.full &&
     isSelfVoter(core)
   );

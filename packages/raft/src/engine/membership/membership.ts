@@ -65,7 +65,7 @@ export type ChangeRefusalReason =
   /** The change would remove the leader's vote, and no other voter is ready to lead. Wait until one has caught up. */
   | 'no-successor'
   /**
-   * Too few of the new voters are responding, so the group could not commit afterwards. Start those that are down, or remove them first.
+   * Too few of the new voters respond and make progress, so the group could not commit afterwards. Start those that are down, or remove them first.
    * Use `--force` (`force: true`) only if they are sure to return.
    */
   | 'quorum-at-risk'

@@ -9,7 +9,7 @@ import {
   membersOf,
 } from '@smalti/core';
 import { handOver } from '../elections/election.ts';
-import { beginTransfer, isResponsive } from '../elections/transfer.ts';
+import { beginTransfer, isHealthy, isResponsive } from '../elections/transfer.ts';
 import type { Removed } from '../messages.ts';
 import { nextStamp, stageEntries } from '../persistence.ts';
 import { broadcastAppends, broadcastCommit, newPeer, trackedPeers } from '../replication/replication.ts';
@@ -107,15 +107,23 @@ function risk(core: Core, from: Configuration, target: Configuration): ChangeRef
   for (const member of target.voters) {
     const key = keyOf(member);
     if (isVoter(from, key) || key === core.options.self) continue;
+    if (core.stalled.has(key))
+      return { reason: 'not-caught-up', text: `${member.id} is stalled, and cannot become a voter` };
     const progress = core.peers.get(key);
     const close = progress?.mode === 'replicate' && progress.match + MAX_LAG >= core.commit;
     if (!close) {
       return { reason: 'not-caught-up', text: `${member.id} is too far behind to become a voter` };
     }
   }
-  if (hasQuorum(target, (key) => isResponsive(core, key))) return null;
-  const silent = target.voters.filter((member) => !isResponsive(core, keyOf(member))).map(({ id }) => id);
-  const text = `of ${target.voters.length} voters, ${silent.join(', ')} would be unreachable: there would be no quorum`;
+  // A change that keeps all healthy voters makes no stall worse, and may be needed to end one.
+  const losesHealthyVoter = from.voters
+    .map(keyOf)
+    .some((key) => isHealthy(core, key) && !isVoter(target, key));
+  const isUp = /* mark: stalled-voter-is-down */ losesHealthyVoter ? isHealthy : isResponsive;
+  if (hasQuorum(target, (key) => isUp(core, key))) return null;
+  const down = target.voters.filter((member) => !isUp(core, keyOf(member)));
+  const states = new Set(down.map((member) => (core.stalled.has(keyOf(member)) ? 'stalled' : 'unreachable')));
+  const text = `of ${target.voters.length} voters, ${down.map(({ id }) => id).join(', ')} would be ${[...states].join(' or ')}: there would be no quorum`;
   return { reason: 'quorum-at-risk', text };
 }
 

@@ -209,6 +209,8 @@ export interface Core {
   reluctant: boolean;
   /** True from a `lasting` step-down until its cause has ended. The node then declines a leadership transfer. */
   unfit: boolean;
+  /** The members that make no progress, among this node and its connected peers. They still count for commits, reads and votes. */
+  readonly stalled: Set<MemberKey>;
   /** True while this node must not campaign. */
   suspended: boolean;
   /** Leader only: the leadership transfer in progress. Proposals are refused meanwhile. */
@@ -305,6 +307,7 @@ export function newCore(options: EngineOptions, recovered: Recovered, now: numbe
     leaseEndedIn: 0 as Term,
     reluctant: options.reluctant ?? false,
     unfit: false,
+    stalled: new Set(),
     suspended: false,
     transfer: null,
     slowness: newSlowness(now),
@@ -365,11 +368,11 @@ export function isSelfVoter(core: Core): boolean {
   return core.log.since(core.commit).some(({ configuration }) => isVoter(configuration, core.options.self));
 }
 
-/** Picks a random election timeout within the configured range, tripled for a node that is reluctant to lead. */
+/** Picks a random election timeout within the configured range, tripled for a node that is stalled or reluctant to lead. */
 export function resetElectionTimer(core: Core, since = core.now): void {
   const { electionMinMs, electionMaxMs } = core.options;
   const drawn = electionMinMs + core.random.next() * (electionMaxMs - electionMinMs);
-  core.electionAt = since + drawn * (core.reluctant ? 3 : 1);
+  core.electionAt = since + drawn * (core.reluctant || core.stalled.has(core.options.self) ? 3 : 1);
 }
 
 /*

@@ -1,0 +1,122 @@
+import { backoffMs, type Index, keyOf, type MemberKey, memberId } from '@smalti/core';
+import type { StallStatus } from '../api/status.ts';
+import { hasQuorum } from '../engine/state/quorum.ts';
+import type { ElectionTiming } from '../engine/timing.ts';
+import type { GroupContext } from '../group/context.ts';
+import type { Driver } from '../group/driver.ts';
+import { Retry } from '../group/retry.ts';
+import type { GroupEvents } from '../status/events.ts';
+import type { Health } from '../status/health.ts';
+import { describeStall } from '../status/stall-detector.ts';
+import type { Presences } from './presences.ts';
+
+/** The pause between a stalled leader's transfers starts at the maximum election timeout, and doubles up to this multiple of it. */
+const MAX_PAUSE_FACTOR = 30;
+
+/** The services that {@link MemberStalls} needs from its group. */
+interface StallContext extends Pick<GroupContext, 'self' | 'platform' | 'applied' | 'note' | 'wake'> {
+  readonly presences: Pick<Presences, 'own' | 'of' | 'announce'>;
+  readonly events: Pick<GroupEvents, 'emit'>;
+  readonly health: Pick<Health, 'answers'>;
+}
+
+type StallDriver = Pick<Driver, 'leads' | 'leader' | 'configuration' | 'step' | 'transfer'>;
+
+/** Shares the members' verdicts on their own progress with the peers and the engine, and moves leadership away from a stalled node. */
+export class MemberStalls {
+  readonly #context: StallContext;
+  readonly #driver: StallDriver;
+  readonly #timing: ElectionTiming;
+  readonly #stalled = new Set<MemberKey>();
+  /** Limits the rate at which this node announces its applied index. */
+  readonly #offer: Retry;
+  #transfers = 0;
+  #transferAt = 0;
+
+  constructor(context: StallContext, driver: StallDriver, timing: ElectionTiming) {
+    this.#context = context;
+    this.#driver = driver;
+    this.#timing = timing;
+    this.#offer = new Retry(context.platform.clock, timing.heartbeatMs, () =>
+      context.presences.announce({ applied: this.#offeredIndex() }),
+    );
+  }
+
+  has(member: MemberKey): boolean {
+    return this.#stalled.has(member);
+  }
+
+  /** True if this node is stalled, and the other voters are not a quorum without the stalled ones. */
+  get isGroupStalled(): boolean {
+    const isStalled =
+      this.has(this.#context.self) && !hasQuorum(this.#driver.configuration, (key) => !this.has(key));
+    return /* mark: group-is-stalled */ isStalled;
+  }
+
+  /** Acts on this node's verdict. Called after each sample of its progress. */
+  judged(stall: StallStatus | null): void {
+    const { self, presences } = this.#context;
+    if ((stall !== null) !== this.has(self)) {
+      presences.announce({ stalled: stall !== null });
+      this.update(self);
+      if (stall === null) this.#context.note('info', 'this node is making progress again');
+      else this.#context.note('warn', `this node is ${describeStall(stall)}`);
+    }
+    // A leader that cannot store entries steps down after `diskStallMs`.
+    if (/* mark: stalled-leader-hands-over */ stall?.work === 'apply' && this.#driver.leads) this.#handOver();
+  }
+
+  /** Called when a member's presence may have changed. */
+  update(member: MemberKey): void {
+    const { presences, events } = this.#context;
+    const { stalled = false } = presences.of(member);
+    if (stalled === this.has(member)) return;
+    if (stalled) this.#stalled.add(member);
+    else this.#stalled.delete(member);
+    this.#driver.step({ type: 'stall', member, stalled });
+    events.emit({ type: 'stall', member: memberId(member), stalled });
+    this.#context.wake();
+  }
+
+  /** Called at the end of each event loop turn. */
+  poll(): void {
+    if (this.#offeredIndex() !== (this.#context.presences.own.applied ?? 0)) this.#offer.later();
+  }
+
+  close(): void {
+    this.#offer.close();
+  }
+
+  /** Returns the applied index if the leader is stalled and this node is healthy; otherwise 0. */
+  #offeredIndex(): Index {
+    const { leader } = this.#driver;
+    const { self, health } = this.#context;
+    const isWanted = leader !== null && this.has(leader) && !this.has(self) && health.answers;
+    return isWanted ? this.#context.applied().index : (0 as Index);
+  }
+
+  /**
+   * Transfers leadership to a voter that has applied more. If all nodes stall for the same reason, no successor would do better. That a voter
+   * reports no stall proves nothing, because releases up to 0.5.0 never report one.
+   */
+  #handOver(): void {
+    const { platform, presences } = this.#context;
+    const now = platform.clock.now();
+    if (now < this.#transferAt) return;
+    const maxPauseMs = MAX_PAUSE_FACTOR * this.#timing.electionMaxMs;
+    if (now >= this.#transferAt + maxPauseMs) this.#transfers = 0;
+    const own = this.#context.applied().index;
+    const ahead = this.#driver.configuration.voters
+      .toSorted((a, b) => Number(a.preference !== 'normal') - Number(b.preference !== 'normal'))
+      .map(keyOf)
+      .filter(
+        (key) =>
+          !presences.of(key).leaving && (presences.of(key).applied ?? 0) > /* mark: successor-is-ahead */ own,
+      );
+    // The first choice may be unable to win, so each try begins with another voter.
+    const order = [...ahead.slice(this.#transfers % ahead.length), ...ahead];
+    if (!order.some((key) => this.#driver.transfer(key) === null)) return;
+    this.#transferAt = now + backoffMs(this.#timing.electionMaxMs, this.#transfers++, maxPauseMs);
+    this.#context.wake();
+  }
+}
