@@ -51,7 +51,7 @@ export class Pager {
   readonly #deps: PagerDeps;
   readonly #cutting: () => PagerCutting;
   #isWaiting = false;
-  #failure: string | null = null;
+  #isFailing = false;
   /** No private checkpoint starts before this time. */
   #retryAt = 0;
   /** True from a marker until a checkpoint has made the overlay shrink. Another marker would not help meanwhile. */
@@ -80,9 +80,9 @@ export class Pager {
     return this.#isWaiting;
   }
 
-  /** Why the last private checkpoint failed; null if a checkpoint has been stored since. */
-  get failure(): string | null {
-    return this.#failure;
+  /** True from the failure of a private checkpoint until a checkpoint is stored. */
+  get isFailing(): boolean {
+    return this.#isFailing;
   }
 
   /** True if this node needs a checkpoint marker to free its overlay. */
@@ -135,7 +135,7 @@ export class Pager {
     // A replay can pass a stored checkpoint while an earlier cut still runs. A database that went back to that cut would lack writes.
     if (captured.at.index < this.#storedAt) return;
     this.#storedAt = captured.at.index;
-    this.#failure = null;
+    this.#isFailing = false;
     const before = this.#overlayBytes();
     try {
       captured.machine?.stored?.(paging.views.open(checkpoint), captured.isPrivate);
@@ -163,7 +163,7 @@ export class Pager {
   failed(why: string): void {
     const { context } = this.#deps;
     this.#retryAt = context.platform.clock.now() + RETRY_MS;
-    this.#failure = why;
+    this.#isFailing = true;
     if (this.damage === null) context.note('warn', `the changes in memory cannot be written to disk: ${why}`);
   }
 
@@ -194,7 +194,7 @@ export class Pager {
     this.#storedAt = 0;
     this.#isMarkerUnused = false;
     this.#retryAt = 0;
-    this.#failure = null;
+    this.#isFailing = false;
   }
 
   status(): PagingStatus {

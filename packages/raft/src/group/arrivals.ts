@@ -74,6 +74,7 @@ export class Arrivals implements BondEvents {
     if (health.over || bonds.get(peer) !== bond) return;
     if (lane === 'bulk') sync?.arriving(bond.peer.id);
     else replica?.driver.step({ type: 'arriving', peer });
+    if (lane !== 'bulk' && replica?.driver.leader === peer) replica.work.entriesArriving();
     this.#group.wake();
   }
 

@@ -363,7 +363,8 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
     if (replica === null || health.over) return;
     const { driver } = replica;
     // Commands that no majority can apply would only time out, and fill the disks that the nodes may be waiting for.
-    const mayAppend = replica.tickBeforeCommands() && !(health.answers && replica.stalls.isGroupStalled);
+    const isHeld = replica.stalls.isGroupStalled && health.answers && this.applied().index < driver.commit;
+    const mayAppend = replica.tickBeforeCommands() && !(/* mark: commands-are-held */ isHeld);
     // Flush reads first, because a read may need a tick entry, which must precede the commands sent after that read.
     this.reads.flush();
     if (driver.leads) this.backlog.update(driver.last.index, driver.commit);

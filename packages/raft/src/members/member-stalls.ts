@@ -48,9 +48,7 @@ export class MemberStalls {
 
   /** True if this node is stalled, and the other voters are not a quorum without the stalled ones. */
   get isGroupStalled(): boolean {
-    const isStalled =
-      this.has(this.#context.self) && !hasQuorum(this.#driver.configuration, (key) => !this.has(key));
-    return /* mark: group-is-stalled */ isStalled;
+    return this.has(this.#context.self) && !hasQuorum(this.#driver.configuration, (key) => !this.has(key));
   }
 
   /** Acts on this node's verdict. Called after each sample of its progress. */

@@ -266,7 +266,7 @@ function swap(view: MembershipView, settings: Settings): MemberChange[] | null {
 }
 
 /**
- * Demotes a lost voter while the group has more voters than its target. A running voter is never demoted here, because the operator may
+ * Demotes a lost voter while the group has more voters than its target. A healthy voter is never demoted here, because the operator may
  * want to keep it.
  */
 function shrink(view: MembershipView, settings: Settings): MemberChange[] | null {

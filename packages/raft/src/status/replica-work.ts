@@ -8,7 +8,7 @@ import type { WorkSample, WorkSource } from './stall-detector.ts';
 export interface ReplicaWorkDeps {
   readonly driver: Pick<
     Driver,
-    'commit' | 'durable' | 'lacksEntries' | 'isFull' | 'pendingWrites' | 'finishedWrites'
+    'commit' | 'syncSession' | 'durable' | 'lacksEntries' | 'isFull' | 'pendingWrites' | 'finishedWrites'
   >;
   readonly applier: Pick<Applier, 'at' | 'paused' | 'stopped'>;
   readonly checkpoints: Pick<Checkpointer, 'cutting' | 'pager' | 'isQuarantined'> | null;
@@ -24,6 +24,7 @@ const NO_PROGRESS = {
   applied: 0,
   searched: 0,
   sync: 0,
+  arrivals: 0,
   viewReads: 0,
   cut: 0,
 };
@@ -39,6 +40,7 @@ export class ReplicaWork implements WorkSource {
   readonly #deps: ReplicaWorkDeps;
   #counters = NO_PROGRESS;
   #syncSteps = 0;
+  #arrivals = 0;
 
   constructor(deps: ReplicaWorkDeps) {
     this.#deps = deps;
@@ -47,6 +49,11 @@ export class ReplicaWork implements WorkSource {
   /** Records a step of a catch-up, an install or a repair. */
   syncAdvanced(): void {
     this.#syncSteps += 1;
+  }
+
+  /** Records that more bytes of a large message from the leader have arrived. */
+  entriesArriving(): void {
+    this.#arrivals += 1;
   }
 
   get isBusy(): boolean {
@@ -63,6 +70,7 @@ export class ReplicaWork implements WorkSource {
       applied: applier.at.index,
       searched: skipsInLog.searchedEntries,
       sync: this.#syncSteps,
+      arrivals: this.#arrivals,
       viewReads: views?.coldReads ?? 0,
       cut: checkpoints?.cutting.steps ?? 0,
     };
@@ -94,7 +102,11 @@ export class ReplicaWork implements WorkSource {
     if (driver.isFull) return { hasAdvanced, waitsFor: 'free disk space for its log' };
     if (driver.pendingWrites > 0) return { hasAdvanced, waitsFor: 'its disk to complete a write to the log' };
     return {
-      hasAdvanced: hasAdvanced || moved('commit') || this.#hasSynced(moved),
+      hasAdvanced:
+        hasAdvanced ||
+        moved('commit') ||
+        (moved('arrivals') && driver.syncSession === null) ||
+        this.#hasSynced(moved),
       waitsFor: 'a catch-up, which needs its peers and its disk',
     };
   }
@@ -124,8 +136,8 @@ export class ReplicaWork implements WorkSource {
     const { cutting, pager } = this.#deps.checkpoints ?? {};
     if (cutting?.waitsForSpace) return { hasAdvanced: false, waitsFor: 'free disk space for a checkpoint' };
     // The retries of a checkpoint that keeps failing get nowhere.
-    if (pager?.failure != null)
-      return { hasAdvanced: false, waitsFor: `a checkpoint, but the last one failed (${pager.failure})` };
+    if (pager?.isFailing)
+      return { hasAdvanced: false, waitsFor: 'a checkpoint that does not fail (its log has the error)' };
     return {
       hasAdvanced: moved('cut') || cutting?.isThrottled === true,
       waitsFor: 'its disk to write a checkpoint',

@@ -101,17 +101,10 @@ function troubleOf(group: GroupComponents, machineFailure: MachineFailureStatus 
   if (failure !== null) return `cannot catch up: ${failure.message}`;
   const doubt = doubtOf(group);
   const cause = doubt ?? uncountedText(group);
-  const progress = describeProgress(group);
-  if (cause !== null && progress !== null) return `${cause}; ${progress}`;
-  return cause ?? progress ?? view.slowness ?? alarm ?? divergence;
-}
-
-/** Describes a stall, or a checkpoint that does not advance; null if there is neither. */
-function describeProgress({ replica, health }: GroupComponents): string | null {
-  if (replica === null || health.over) return null;
-  const { stall, checkpointWaitsFor } = replica.detector;
-  if (stall !== null) return describeStall(stall);
-  return checkpointWaitsFor === null ? null : `its log is not compacted: it waits for ${checkpointWaitsFor}`;
+  const { stall = null, checkpointWaitsFor = null } = health.over ? {} : (group.replica?.detector ?? {});
+  if (stall !== null) return cause === null ? describeStall(stall) : `${cause}; ${describeStall(stall)}`;
+  const uncompacted = checkpointWaitsFor && `its log is not compacted: it waits for ${checkpointWaitsFor}`;
+  return cause ?? view.slowness ?? alarm ?? divergence ?? uncompacted;
 }
 
 /** Describes what an uninitialized node is waiting for, when the node will not bootstrap a cluster itself. */

@@ -10,6 +10,7 @@ function idleReplica() {
     driver: {
       commit: 1,
       durable: 1,
+      syncSession: null,
       lacksEntries: false,
       isFull: false,
       pendingWrites: 0,
@@ -18,7 +19,7 @@ function idleReplica() {
     applier: { at: { index: 1 }, paused: false, stopped: false },
     checkpoints: {
       cutting: { isIdle: true, isThrottled: false, waitsForSpace: false, steps: 0 },
-      pager: { isWaiting: false, failure: null as string | null },
+      pager: { isWaiting: false, isFailing: false },
       isQuarantined: false,
     },
     skipsInLog: { searchedEntries: 0 },
@@ -49,7 +50,7 @@ const WAITS = {
   'a log read': ({ driver }) => driver.commit++,
   'a checkpoint': ({ driver, pager }) => driver.commit++ && Object.assign(pager, { isWaiting: true }),
   'a failing checkpoint': ({ driver, pager }) =>
-    driver.commit++ && Object.assign(pager, { isWaiting: true, failure: 'no' }),
+    driver.commit++ && Object.assign(pager, { isWaiting: true, isFailing: true }),
   'an install': ({ driver, applier }) => driver.commit++ && Object.assign(applier, { paused: true }),
   'a repair': ({ driver, checkpoints }) =>
     driver.commit++ && Object.assign(checkpoints, { isQuarantined: true }),
@@ -58,6 +59,7 @@ const WAITS = {
 const STEPS = {
   'stores entries': ({ driver }) => driver.durable++,
   'stores only its term': ({ driver }) => driver.finishedWrites++,
+  'receives a large entry': ({ work }) => work.entriesArriving(),
   'fetches chunks': ({ work }) => work.syncAdvanced(),
   'writes a checkpoint': ({ cutting }) => cutting.steps++,
   'reads its paged state': ({ views }) => views.coldReads++,
@@ -70,6 +72,8 @@ it.each([
   ['a log write', 'writes a checkpoint', 'cannot store'],
   ['missing entries', 'fetches chunks', 'healthy'],
   ['missing entries', 'stores only its term', 'cannot store'],
+  ['missing entries', 'receives a large entry', 'healthy'],
+  ['a log write', 'receives a large entry', 'cannot store'],
   ['a log read', 'searches its log', 'healthy'],
   ['a log read', 'writes a checkpoint', 'cannot apply'],
   ['a checkpoint', 'writes a checkpoint', 'healthy'],

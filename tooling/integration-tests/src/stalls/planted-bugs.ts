@@ -40,7 +40,7 @@ export const BUGS: readonly Bug[] = [
       },
       'one-stall-holds-commands': {
         what: 'The leader holds commands back while any member is stalled',
-        marks: { 'group-is-stalled': '(this.#stalled.size > 0)' },
+        marks: { 'commands-are-held': 'this.bonds.entries().some(([key]) => replica.stalls.has(key))' },
       },
     },
   ),

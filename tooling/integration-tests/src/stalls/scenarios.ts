@@ -140,6 +140,15 @@ export const SCENARIOS = {
     await assert.rejects(cluster.sim.complete(members.promote(follower), 120_000), /is stalled/);
   },
 
+  async 'a removal waits for the verdict on a voter whose log has just stopped'(seed: number) {
+    const { cluster, leader, follower, other } = await start(seed);
+    cluster.member(follower).sim.disk.hangSyncs();
+    await cluster.writeFor(leader, 2);
+    const removal = cluster.member(leader).group.members.remove(other);
+    await assert.rejects(cluster.sim.complete(removal), /would be stalled/);
+    assert.equal(await cluster.writeFor(leader, 2), 2);
+  },
+
   async 'a leader that cannot apply hands over'(seed: number) {
     const { cluster, leader, follower } = await start(seed);
     const { term } = cluster.status(leader);

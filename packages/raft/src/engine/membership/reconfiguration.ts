@@ -115,16 +115,32 @@ function risk(core: Core, from: Configuration, target: Configuration): ChangeRef
       return { reason: 'not-caught-up', text: `${member.id} is too far behind to become a voter` };
     }
   }
-  // A change that keeps all healthy voters makes no stall worse, and may be needed to end one.
-  const losesHealthyVoter = from.voters
-    .map(keyOf)
-    .some((key) => isHealthy(core, key) && !isVoter(target, key));
-  const isUp = /* mark: stalled-voter-is-down */ losesHealthyVoter ? isHealthy : isResponsive;
-  if (hasQuorum(target, (key) => isUp(core, key))) return null;
+  // A group without a healthy quorum may need a change to end its stall, and loses nothing if its healthy voters stay.
+  const needsHealthyQuorum =
+    hasQuorum(from, (key) => isHealthy(core, key)) ||
+    from.voters.map(keyOf).some((key) => isHealthy(core, key) && !isVoter(target, key));
+  const isUp = /* mark: stalled-voter-is-down */ needsHealthyQuorum ? isHealthy : isResponsive;
+  if (hasQuorum(target, (key) => isUp(core, key))) return awaitStoringQuorum(core, target);
   const down = target.voters.filter((member) => !isUp(core, keyOf(member)));
   const states = new Set(down.map((member) => (core.stalled.has(keyOf(member)) ? 'stalled' : 'unreachable')));
   const text = `of ${target.voters.length} voters, ${down.map(({ id }) => id).join(', ')} would be ${[...states].join(' or ')}: there would be no quorum`;
   return { reason: 'quorum-at-risk', text };
+}
+
+/**
+ * Delays a change whose quorum needs a voter that has stopped acknowledging entries. That voter may not have reported its stall yet, or may
+ * run a release that never does.
+ */
+function awaitStoringQuorum(core: Core, target: Configuration): ChangeRefusal | null {
+  const hasStopped = (key: MemberKey): boolean => {
+    const progress = core.peers.get(key);
+    if (progress?.mode !== 'replicate' || progress.match >= core.commit) return false;
+    return core.now >= progress.matchedAt + core.options.electionMinMs;
+  };
+  if (hasQuorum(target, (key) => isResponsive(core, key) && !hasStopped(key))) return null;
+  const ids = target.voters.filter((member) => hasStopped(keyOf(member))).map(({ id }) => id);
+  const text = `the quorum would need ${ids.join(', ')}, whose log has stopped growing: check the disk`;
+  return { reason: 'not-caught-up', text };
 }
 
 /** If the change removes the leader's vote, starts a leadership transfer. The request is then retried on the new leader. */

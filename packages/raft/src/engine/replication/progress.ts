@@ -5,6 +5,8 @@ import { entryMemoryBytes } from '../log/entry-window.ts';
 export interface Progress {
   /** The follower has the leader's log on disk up to here. Valid only for this term and this run of the follower's process. */
   match: Index;
+  /** When `match` last rose, or else when tracking began. */
+  matchedAt: number;
   /** The next index to send. */
   next: Index;
   /**
@@ -72,6 +74,7 @@ export interface Progress {
 export function newProgress(next: Index, now: number): Progress {
   return {
     match: 0 as Index,
+    matchedAt: now,
     next,
     mode: 'probe',
     catchUp: null,

@@ -257,6 +257,7 @@ function noteMatch(core: Core, from: MemberKey, progress: Progress, match: Index
   }
   if (match <= progress.match) return;
   progress.match = match;
+  progress.matchedAt = core.now;
   if (progress.next <= match) progress.next = (match + 1) as Index;
   settleInflight(progress, match);
   timeAck(core, from, match);

@@ -33,6 +33,11 @@ function recordSlowMessage(core: Core, silentMs: number): boolean {
   const isRemembered = slowLink !== null && now < slowLink.until;
   if (!isRemembered && silentMs < electionMinMs / 2) return false;
   const term = isRemembered ? slowLink.term : core.term;
-  core.slowLink = { term, until: now + MEMORY_TIMEOUTS * electionMinMs };
+  // Once bytes count as contact, `silentMs` does not show how long they have been arriving. A short delay must not renew the memory.
+  const since =
+    isRemembered && now < slowLink.arrivedAt + electionMinMs / 2 ? slowLink.since : now - silentMs;
+  const isSlow = !isRemembered || now >= since + electionMinMs / 2;
+  const until = isSlow ? now + MEMORY_TIMEOUTS * electionMinMs : slowLink.until;
+  core.slowLink = { term, until, since, arrivedAt: now };
   return term < core.term;
 }

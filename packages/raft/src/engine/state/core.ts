@@ -133,7 +133,13 @@ export interface Core {
   /** When this node last heard from the leader of this term. */
   leaderContactAt: number;
   /** The first term in which a slow message held up heartbeats, and until when that is remembered. */
-  slowLink: { readonly term: Term; readonly until: number } | null;
+  slowLink: {
+    readonly term: Term;
+    readonly until: number;
+    /** When the bytes of the latest slow message began to arrive, and when they last did. */
+    readonly since: number;
+    readonly arrivedAt: number;
+  } | null;
   /** When this node last rejected a pre-vote because the candidate's log was behind. */
   rejectedPreVoteAt: number;
   bonded: Map<MemberKey, string>;
