@@ -19,9 +19,12 @@ const LENGTH = 2;
 const TOUCHED = 3;
 /** The last index generation in which the chunk's subtree was found complete. */
 const WHOLE = 4;
-/** 1 if the chunk is known only from an index file, and this process has not read it yet. */
-const UNREAD = 5;
+/** What this process knows about the stored copy: a {@link Copy}. */
+const COPY = 5;
 const COLUMNS = 6;
+
+/** A copy is `unread` if it is known only from an index file, and `unreadable` if its last read failed with an I/O error. */
+const Copy = { intact: 0, unread: 1, unreadable: 2 } as const;
 
 /** The pack number of unused rows. */
 const NO_PACK = 0xffff_ffff;
@@ -31,9 +34,11 @@ export class ChunkIndex {
   readonly #table = new ChunkTable(COLUMNS);
   /** The packs that hold indexed chunks, by number. */
   readonly #packs = new Map<number, Pack>();
+  /** The unreadable chunks that were written again since the last successful read of any chunk. */
+  readonly #replaced = new Set<ChunkName>();
   /** A logical clock that orders puts. It must stay below 2^32, which allows for a petabyte of puts. */
   clock = 1;
-  /** Incremented when a chunk is lost or a collection round starts, which invalidates all findings that a subtree is complete. */
+  /** Incremented when a chunk is lost or becomes unreadable, or a collection round starts, which invalidates all findings that a subtree is complete. */
   generation = 1;
 
   has(name: ChunkName): boolean {
@@ -54,6 +59,7 @@ export class ChunkIndex {
   /** Records the location of a durable chunk. `isUnread` is true if only an index file shows that the chunk is there. */
   set(name: ChunkName, pack: Pack, at: number, length: number, isUnread = false): void {
     const found = this.find(name);
+    if (found !== null && this.isUnreadable(found)) this.#replaced.add(name);
     if (found !== null) this.#leave(found);
     const row = found ?? this.#table.add(name);
     pack.chunks += 1;
@@ -62,26 +68,36 @@ export class ChunkIndex {
     this.#table.set(row, AT, at);
     this.#table.set(row, LENGTH, length);
     this.#table.set(row, TOUCHED, this.clock);
-    this.#table.set(row, UNREAD, Number(isUnread));
+    this.#table.set(row, COPY, isUnread ? Copy.unread : Copy.intact);
   }
 
-  /** Returns true if a chunk is known only from an index file, so that damage since the file was written has gone unnoticed. */
+  /** Returns true if a chunk is unreadable, or is known only from an index file, so that later damage has gone unnoticed. */
   isUnread(name: ChunkName): boolean {
     const row = this.find(name);
-    return row !== null && this.#table.get(row, UNREAD) === 1;
+    return row !== null && this.#table.get(row, COPY) !== Copy.intact;
   }
 
   /** Records that a chunk was read and found intact. */
   wasRead(name: ChunkName): void {
     const row = this.find(name);
-    if (row !== null) this.#table.set(row, UNREAD, 0);
+    if (row !== null) this.#table.set(row, COPY, Copy.intact);
+    if (this.#replaced.size > 0) this.#replaced.clear();
   }
 
-  /** Records that a chunk was put again. Returns false if it is not stored. */
+  /** Returns true if the last read of a row's chunk failed with an I/O error. */
+  isUnreadable(row: Row): boolean {
+    return this.#table.get(row, COPY) === Copy.unreadable;
+  }
+
+  /**
+   * Records that a chunk was put again. Returns false if it must be written, because it is missing or unreadable. While the device fails
+   * every read, a chunk is replaced only once, because further copies would only fill the disk.
+   */
   touch(name: ChunkName): boolean {
     const row = this.find(name);
-    if (row !== null) this.touchRow(row);
-    return row !== null;
+    if (row === null) return false;
+    this.touchRow(row);
+    return !this.isUnreadable(row) || this.#replaced.has(name);
   }
 
   /** Protects a chunk from garbage collection as if it had just been put. */
@@ -90,12 +106,26 @@ export class ChunkIndex {
   }
 
   /** Removes a damaged chunk. Does nothing if the chunk has moved meanwhile. */
-  lose(name: ChunkName, pack: Pack, at: number): void {
-    const row = this.find(name);
-    if (row === null || this.packOf(row) !== pack || this.#table.get(row, AT) !== at) return;
+  lose(name: ChunkName, place: Place): void {
+    const row = this.#rowAt(name, place);
+    if (row === null) return;
     this.forget(row);
     this.generation += 1;
-    pack.damagedIn = this.generation;
+    place.pack.damagedIn = this.generation;
+  }
+
+  /** Records an I/O error, and keeps the chunk. Returns false if the chunk was already unreadable, or has moved meanwhile. */
+  setUnreadable(name: ChunkName, place: Place): boolean {
+    const row = this.#rowAt(name, place);
+    if (row === null || this.isUnreadable(row)) return false;
+    this.#table.set(row, COPY, Copy.unreadable);
+    this.generation += 1;
+    return true;
+  }
+
+  #rowAt(name: ChunkName, { pack, at }: Place): Row | null {
+    const row = this.find(name);
+    return row !== null && this.packOf(row) === pack && this.#table.get(row, AT) === at ? row : null;
   }
 
   /** Returns true if the chunk's subtree was found complete in `generation`. */

@@ -21,6 +21,7 @@ import { putFile, removeFile } from './files/small-files.ts';
 import { encodeManifest, manifestPath, UNFINISHED_MANIFEST } from './format/manifest-file.ts';
 import { Journal } from './journal.ts';
 import { Leases } from './leases.ts';
+import { Rescans } from './rescans.ts';
 import { markTree } from './tree-marker.ts';
 
 const DESCRIPTOR: PluginDescriptor = Object.freeze({
@@ -52,6 +53,7 @@ export class ChunkStore implements SnapshotStore {
   readonly #journal: Journal;
   readonly #leases: Leases;
   readonly #collector: Collector;
+  readonly #rescans: Rescans;
   #manifests: readonly Manifest[];
   /**
    * The indices of unreadable manifests. Any such manifest suspends garbage collection, because the chunks that it references are
@@ -82,6 +84,7 @@ export class ChunkStore implements SnapshotStore {
       leases: this.#leases,
       roots,
     });
+    this.#rescans = new Rescans(deps, this.#journal, () => this.#collector.wake());
     // An earlier process may have left garbage from unfinished work.
     this.#collector.wake();
   }
@@ -102,6 +105,7 @@ export class ChunkStore implements SnapshotStore {
   }
 
   put(chunks: ReadonlyMap<ChunkName, Uint8Array>, done: StoreCallback): void {
+    this.#collector.supply(chunks);
     // Copy the map, because the caller may change it.
     this.#journal.put(new Map(chunks), done);
   }
@@ -132,6 +136,7 @@ export class ChunkStore implements SnapshotStore {
     }
     this.#closed = true;
     this.#collector.stop();
+    this.#rescans.stop();
     this.#journal.close(() => run(this.#releaseResources(), () => env.scheduler.endOfTurn(() => done(null))));
   }
 

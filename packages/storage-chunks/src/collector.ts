@@ -1,4 +1,4 @@
-import type { ChunkName } from '@smalti/core';
+import { backoffMs, type ChunkName, isNameOf } from '@smalti/core';
 import { call, run, type Steps, TimeSlice, yieldToForeground } from '@smalti/core/steps';
 import type { ChunkIndex, Row } from './chunk-index.ts';
 import { closed } from './errors.ts';
@@ -8,7 +8,7 @@ import type { NamedChunk, PackFiles } from './files/pack-files.ts';
 import { bytesInBatch, HEAD_BYTES, roundUp } from './format/batch.ts';
 import type { Journal } from './journal.ts';
 import type { Leases } from './leases.ts';
-import { markTree, type Pause } from './tree-marker.ts';
+import { type IncompleteTree, markTree, type Pause } from './tree-marker.ts';
 
 /** The maximum number of index rows examined in one turn of the event loop. */
 const MAX_ROWS_PER_TURN = 5000;
@@ -17,6 +17,8 @@ const ROWS_PER_REMOVAL = 512;
 const DAY_MS = 86_400_000;
 /** The delay before retrying a collection round that ran out of disk space. */
 const FULL_MS = 10_000;
+/** A round that meets unreadable chunks is repeated after a pause that doubles from `FULL_MS` up to this many milliseconds. */
+const MAX_RETRY_MS = 300_000;
 /** The bytes copied in one journal job. Puts wait while a job runs. */
 const COPY_BYTES = 256 * 1024;
 
@@ -62,6 +64,11 @@ export class Collector {
   #wanted = false;
   /** True if a job of this collection round ran out of disk space. */
   #lacksRoom = false;
+  /** The inner nodes whose loss has paused collection, with their bytes if a put has supplied them. */
+  readonly #lostParents = new Map<ChunkName, Uint8Array | null>();
+  /** What the current round has met: an incomplete tree, a subtree that it cannot mark, and an I/O error. */
+  #met = { incomplete: false, unknown: false, unreadable: false };
+  #retries = 0;
   #running = false;
   #stopped = false;
   #timer: { readonly due: number; cancel(): void } | null = null;
@@ -83,6 +90,16 @@ export class Collector {
     if (this.#running) this.#unmarked.add(root);
   }
 
+  /** Takes the inner nodes that collection waits for from a put. On a full disk, that put cannot succeed until garbage is collected. */
+  supply(chunks: ReadonlyMap<ChunkName, Uint8Array>): void {
+    for (const [name, known] of this.#lostParents) {
+      const bytes = chunks.get(name);
+      if (known !== null || bytes === undefined || !isNameOf(name, bytes, this.#deps.env.hasher)) continue;
+      this.#lostParents.set(name, new Uint8Array(bytes));
+      this.wake();
+    }
+  }
+
   stop(): void {
     this.#stopped = true;
     this.#timer?.cancel();
@@ -99,6 +116,7 @@ export class Collector {
       if (this.#stopped || this.#deps.journal.fault !== null) return;
       this.#running = true;
       this.#wanted = false;
+      this.#met = { incomplete: false, unknown: false, unreadable: false };
       run(this.#collect(), () => this.#ended());
     });
     this.#timer = { due, cancel: () => timer.cancel() };
@@ -112,6 +130,8 @@ export class Collector {
     const lackedRoom = this.#lacksRoom;
     this.#lacksRoom = false;
     if (lackedRoom) this.#schedule(Math.max(collectAfterMs, FULL_MS));
+    if (this.#met.unreadable) this.#schedule(backoffMs(FULL_MS, this.#retries++, MAX_RETRY_MS));
+    else this.#retries = 0;
     if (this.#wanted) this.#schedule(collectAfterMs);
     // Wait at most a day: a lease may never expire, and timers need not support longer delays.
     else if (nextEnd !== null) {
@@ -126,13 +146,16 @@ export class Collector {
     const contents = yield* this.#weigh(round);
     const isHalfEmpty = ({ end }: Pack, { neededBytes }: Content): boolean =>
       2 * (neededBytes === 0 ? 0 : roundUp(HEAD_BYTES + neededBytes)) < end;
+    // Replacing a pack with an unscanned part ends its rescans.
     const emptied = new Set(
-      [...contents.keys()].filter((pack) => isHalfEmpty(pack, contents.get(pack) as Content)),
+      [...contents.keys()]
+        .filter((pack) => pack.hasUnscanned || isHalfEmpty(pack, contents.get(pack) as Content))
+        .filter((pack) => !this.#mayHoldLostChunk(pack, round)),
     );
     // Seal all the packs to be emptied before copying, or chunks could be copied into a pack that is about to be emptied.
     for (const pack of emptied) files.seal(pack);
     for (const [pack, content] of contents) {
-      if (this.#stopped) return;
+      if (this.#stopped || this.#met.unknown) return;
       if (emptied.has(pack)) yield* this.#empty(pack, content, round);
       else yield* this.#forget(pack, content.unneeded, round);
     }
@@ -159,21 +182,44 @@ export class Collector {
     if (kept === null || this.#stopped) return null;
     const pause: Pause = (workedMs, readBytes) => this.#pause(workedMs, readBytes);
     for (const root of kept) {
-      if ((yield* markTree(this.#deps, root, pause)) !== null) {
-        // The children of a missing chunk are unknown, and may still be needed.
-        env.logger.warn('garbage collection is paused while a checkpoint has a missing chunk', { root });
-        return null;
-      }
+      const incomplete = yield* this.#markTree(root, pause);
+      if (incomplete === null || incomplete.lostParents.length === 0) continue;
+      // The children of a missing inner node are unknown, and may still be needed.
+      env.logger.warn('garbage collection is paused while a checkpoint has a missing chunk', { root });
+      this.#waitFor(incomplete.lostParents);
     }
     for (const root of [...this.#unmarked]) yield* this.#markLeased(root, pause);
-    return { clock, generation };
+    if (!this.#met.incomplete) this.#lostParents.clear();
+    return this.#met.unknown ? null : { clock, generation };
   }
 
-  /** Marks a leased tree. If it is incomplete, as during a download, its chunks are only touched, so that a commit still checks them. */
+  /** Marks a leased tree. It may lack inner nodes, as during a download, so only an unreadable one pauses collection. */
   *#markLeased(root: ChunkName, pause?: Pause): Steps<void> {
     this.#unmarked.delete(root);
-    const incomplete = yield* markTree(this.#deps, root, pause);
-    for (const row of incomplete?.rows ?? []) this.#deps.index.touchRow(row);
+    const incomplete = yield* this.#markTree(root, pause);
+    this.#waitFor(incomplete?.lostParents.filter((name) => this.#deps.index.has(name)) ?? []);
+  }
+
+  /** The chunks of an incomplete tree are only touched, so that a commit still checks them. */
+  *#markTree(root: ChunkName, pause?: Pause): Steps<IncompleteTree | null> {
+    const { index } = this.#deps;
+    const incomplete = yield* markTree(this.#deps, root, pause, this.#lostParents);
+    this.#met.incomplete ||= incomplete !== null;
+    for (const row of incomplete?.rows ?? []) {
+      index.touchRow(row);
+      this.#met.unreadable ||= index.isUnreadable(row);
+    }
+    return incomplete;
+  }
+
+  #waitFor(lostParents: readonly ChunkName[]): void {
+    this.#met.unknown ||= lostParents.length > 0;
+    for (const name of lostParents) if (!this.#lostParents.has(name)) this.#lostParents.set(name, null);
+  }
+
+  /** A later scan may be able to read a lost chunk. If it was lost during this round, the next one finds out whether a tree needs it. */
+  #mayHoldLostChunk({ damagedIn = 0, hasUnscanned = false }: Pack, round: Round): boolean {
+    return damagedIn > round.generation || (this.#met.incomplete && (damagedIn > 0 || hasUnscanned));
   }
 
   #isNeeded(row: Row, round: Round): boolean {
@@ -219,12 +265,12 @@ export class Collector {
       if (!(yield* this.#inJournal(() => this.#copy(pack, some)))) return;
       yield* this.#pause(0, COPY_BYTES);
     }
-    // The live chunks have been copied, unless they were damaged. A chunk that was put, committed or leased meanwhile is live, and
+    // The live chunks have been copied, unless they were damaged or unreadable. A chunk that was put, committed or leased meanwhile is live, and
     // prevents the pack's removal.
     yield* this.#forget(pack, [...needed, ...content.unneeded], round);
     yield* this.#inJournal(() => this.#remove(pack, round));
     if (pack.removed) env.meter.count('chunks.collected_bytes', bytes);
-    else this.wake();
+    else if (!this.#met.unreadable) this.wake();
   }
 
   *#forgetNow(pack: Pack, rows: readonly Row[], round: Round): Steps<void> {
@@ -236,6 +282,7 @@ export class Collector {
       else yield* this.#markLeased(root);
       walked.add(root);
     }
+    if (this.#met.unknown) return;
     // An index row may have been reused for another chunk meanwhile. The check then applies to that new chunk.
     for (const row of rows) {
       if (index.packOf(row) === pack && !this.#isNeeded(row, round)) index.forget(row);
@@ -258,12 +305,12 @@ export class Collector {
       const bytes = chunks[i] ?? null;
       return bytes === null ? [] : [[name, bytes] as const];
     });
+    this.#met.unreadable ||= here.some((name, i) => chunks[i] === null && index.has(name));
     yield* files.write(good);
   }
 
   *#remove(pack: Pack, round: Round): Steps<void> {
-    // A later start may be able to read a chunk that was lost during this round. The next round finds out whether a checkpoint needs it.
-    if ((pack.damagedIn ?? 0) > round.generation) return;
+    if (this.#mayHoldLostChunk(pack, round)) return;
     // If any chunks were put into the pack, or put again, since the pack was examined, the pack stays until the next collection round.
     if (pack.chunks === 0) yield* this.#deps.files.remove(pack);
   }

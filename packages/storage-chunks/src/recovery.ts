@@ -18,6 +18,9 @@ import {
 /** The number of bytes read at a time when scanning for a batch header. */
 const SCAN_WINDOW_BYTES = 64 * 1024;
 
+/** After an I/O error, a range is read in blocks of this size, so that a bad sector costs at most its own batch. */
+const BLOCK_BYTES = 4096;
+
 /** The batch with the highest number. Only this batch can be readable from the page cache without being durable. */
 interface Newest {
   sequence: number;
@@ -48,6 +51,8 @@ export function* recover(env: Environment, index: ChunkIndex, files: PackFiles):
     files.adopt(pack);
     const { intact, hasUnlisted } = yield* readPack(env, index, pack, yield* indexFiles.read(pack), newest);
     if (hasUnlisted) for (const batch of intact) indexFiles.add(pack, batch);
+    // The unscanned part must not be overwritten.
+    if (pack.hasUnscanned) files.seal(pack);
   }
   yield* indexFiles.removeDistrusted();
   // The newest batch may not be durable.
@@ -58,6 +63,20 @@ export function* recover(env: Environment, index: ChunkIndex, files: PackFiles):
   // Index files come last, so that they do not take the space that the start needs.
   yield* files.writeIndexFiles();
   return found;
+}
+
+/** Scans a sealed pack again, and adds the chunks that the index lacks. As at a start, those of its newest batch are rewritten. */
+export function* rescanPack(env: Environment, index: ChunkIndex, files: PackFiles, pack: Pack): Steps<void> {
+  const scanned: Pack = { ...pack, end: 0, hasUnscanned: false };
+  const newest: Newest = { sequence: 0, chunks: [] };
+  const places = new Map<ChunkName, readonly [at: number, length: number]>();
+  const set: ChunkIndex['set'] = (name, _, at, length) => void places.set(name, [at, length]);
+  yield* readPack(env, { set }, scanned, new Map(), newest);
+  files.goOnAfter(newest.sequence);
+  yield* files.write(newest.chunks.filter(([name]) => !index.has(name)));
+  for (const [name, place] of places) if (!index.has(name)) index.set(name, pack, ...place);
+  pack.end = Math.max(pack.end, scanned.end);
+  pack.hasUnscanned = scanned.hasUnscanned === true;
 }
 
 function* openPack({ disk }: Environment, number: number): Steps<Pack> {
@@ -72,7 +91,7 @@ function* openPack({ disk }: Environment, number: number): Steps<Pack> {
  */
 function* readPack(
   env: Environment,
-  index: ChunkIndex,
+  index: Pick<ChunkIndex, 'set'>,
   pack: Pack,
   listed: ReadonlyMap<number, ListedBatch>,
   newest: Newest,
@@ -95,7 +114,7 @@ function* readPack(
         for (const chunk of entry.chunks) index.set(chunk.name, pack, at + chunk.at, chunk.length, true);
         intact.push(entry);
       } else {
-        const { good, isIntact } = checkBody(env, yield* read(pack.file, at + HEAD_BYTES, bodyBytes), head);
+        const { good, isIntact } = checkBody(env, yield* readAround(pack, at + HEAD_BYTES, bodyBytes), head);
         const chunks = good.map(listedChunk);
         for (const chunk of chunks) index.set(chunk.name, pack, at + chunk.at, chunk.length);
         if (isIntact) intact.push({ at, head, chunks });
@@ -109,12 +128,36 @@ function* readPack(
       pack.end = at + roundUp(HEAD_BYTES + head.bodyBytes);
     }
   } catch (error) {
-    // Treat an unreadable range as damage, and keep the chunks found before it.
+    // Keep the chunks found before the unreadable range.
     if (!(error instanceof DiskError)) throw error;
     env.logger.warn('a pack file cannot be read to its end', { file: packPath(pack.number), error });
     pack.end = roundUp(length);
+    pack.hasUnscanned = true;
   }
   return { intact, hasUnlisted };
+}
+
+/** Reads a range, with zeros in place of unreadable blocks. @throws DiskError if a whole scan window in a row is unreadable. */
+function* readAround(pack: Pack, from: number, length: number): Steps<Uint8Array> {
+  try {
+    return yield* read(pack.file, from, length);
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+  }
+  const bytes = new Uint8Array(length);
+  for (let at = 0, failedBytes = 0; at < length; ) {
+    const size = Math.min(length - at, BLOCK_BYTES - ((from + at) % BLOCK_BYTES));
+    try {
+      bytes.set(yield* read(pack.file, from + at, size), at);
+      failedBytes = 0;
+    } catch (error) {
+      failedBytes += size;
+      if (!(error instanceof DiskError) || failedBytes >= SCAN_WINDOW_BYTES) throw error;
+      pack.hasUnscanned = true;
+    }
+    at += size;
+  }
+  return bytes;
 }
 
 function isSameHead(a: BatchHead, b: BatchHead): boolean {
@@ -124,14 +167,14 @@ function isSameHead(a: BatchHead, b: BatchHead): boolean {
 /** Finds the next valid batch header at or after `from`. Valid batches may follow a damaged one. */
 function* findHead(
   env: Environment,
-  { file, number }: Pack,
+  pack: Pack,
   from: number,
   length: number,
 ): Steps<{ readonly head: BatchHead; readonly at: number } | null> {
   for (let window = from; window < length; window += SCAN_WINDOW_BYTES) {
-    const bytes = yield* read(file, window, Math.min(SCAN_WINDOW_BYTES, length - window));
+    const bytes = yield* readAround(pack, window, Math.min(SCAN_WINDOW_BYTES, length - window));
     for (let at = 0; at < bytes.length; at += SECTOR_BYTES) {
-      const head = decodeHead(bytes.subarray(at, at + HEAD_BYTES), number, env.hasher);
+      const head = decodeHead(bytes.subarray(at, at + HEAD_BYTES), pack.number, env.hasher);
       if (head !== null) return { head, at: window + at };
     }
   }

@@ -12,19 +12,25 @@ export interface IncompleteTree {
   readonly chunk: ChunkName;
   readonly why: string;
   readonly rows: readonly Row[];
+  /** The inner nodes that could not be read, so that their subtrees were not visited. */
+  readonly lostParents: readonly ChunkName[];
 }
 
 /** Waits between two time slices. `workedMs` is the duration of the last slice, and `readBytes` is the size of the chunks read after it. */
 export type Pause = (workedMs: number, readBytes: number) => Steps<void>;
 
 /**
- * Checks that every chunk reachable from `root` is stored. If so, flags each as whole in the index's current generation and returns null.
+ * Checks that every chunk reachable from `root` is stored, and reads the unreadable ones again.
+ * If all are there, flags each as whole in the index's current generation and returns null.
  * The flag is also the garbage collector's mark. Subtrees that already have the flag are skipped. Without `pause`, the walk is not paced.
+ *
+ * @param spares the bytes of inner nodes that the store lacks. They let the walk go on, but the tree stays incomplete.
  */
 export function* markTree(
   { env, index, files }: { readonly env: Environment; readonly index: ChunkIndex; readonly files: PackFiles },
   root: ChunkName,
   pause?: Pause,
+  spares?: ReadonlyMap<ChunkName, Uint8Array | null>,
 ): Steps<IncompleteTree | null> {
   const { generation } = index;
   const timeSlice = new TimeSlice(env.clock, env.scheduler, { ms: TURN_MS, most: MAX_CHUNKS_PER_TURN });
@@ -35,24 +41,36 @@ export function* markTree(
   // Keep index rows rather than names, because there can be hundreds of thousands of chunks. A row is reused meanwhile only after its
   // chunk was lost. That starts a new generation, in which the flags set here count for nothing.
   const rows: Row[] = [];
+  const lostParents: ChunkName[] = [];
   let incomplete: IncompleteTree | null = null;
+  function* read(names: readonly ChunkName[]): Steps<(Uint8Array | null)[]> {
+    const answers = yield* files.read(names);
+    const chunk = names[answers.indexOf(null)];
+    if (chunk !== undefined)
+      incomplete ??= { chunk, why: index.has(chunk) ? 'cannot be read' : 'is damaged', rows, lostParents };
+    return answers;
+  }
   try {
     const search = reach(root, env.hasher, (name) => index.isWhole(name, generation));
     for (let step = search.next(); step.done !== true; ) {
       if ('names' in step.value) {
+        const unreadable: ChunkName[] = [];
         for (const chunk of step.value.names) {
           const row = index.find(chunk);
-          if (row === null) incomplete ??= { chunk, why: 'is missing', rows };
+          if (row === null) incomplete ??= { chunk, why: 'is missing', rows, lostParents };
           else rows.push(row);
+          if (row !== null && index.isUnreadable(row)) unreadable.push(chunk);
         }
+        if (unreadable.length > 0) yield* read(unreadable);
         if (timeSlice.did(step.value.names.length)) yield* rest(timeSlice.elapsedMs);
         step = search.next();
       } else {
         const { get } = step.value;
         const workedMs = timeSlice.elapsedMs;
-        const answers: readonly (Uint8Array | null)[] = yield* files.read(get);
-        const chunk = get[answers.indexOf(null)];
-        if (chunk !== undefined) incomplete ??= { chunk, why: 'is damaged', rows };
+        const answers = (yield* read(get)).map(
+          (bytes, i) => bytes ?? spares?.get(get[i] as ChunkName) ?? null,
+        );
+        lostParents.push(...get.filter((_, i) => answers[i] === null));
         // Verifying the chunks just read has already used up this time slice.
         const readBytes = answers.reduce((sum, bytes) => sum + (bytes?.length ?? 0), 0);
         yield* rest(workedMs, readBytes);
@@ -61,13 +79,19 @@ export function* markTree(
     }
   } catch (error) {
     if (!(error instanceof DamagedChunk)) throw error;
-    incomplete ??= { chunk: error.part, why: `does not belong to this checkpoint: ${error.message}`, rows };
+    lostParents.push(error.part);
+    incomplete ??= {
+      chunk: error.part,
+      why: `does not belong to this checkpoint: ${error.message}`,
+      rows,
+      lostParents,
+    };
   }
   if (incomplete !== null) return incomplete;
   // Flag children before their parents, because a concurrent walk skips the subtree of a flagged chunk.
   for (const row of rows.reverse()) {
     if (timeSlice.did(1)) yield* rest(timeSlice.elapsedMs);
-    if (index.packOf(row) === null) return { chunk: index.nameOf(row), why: 'is damaged', rows };
+    if (index.packOf(row) === null) return { chunk: index.nameOf(row), why: 'is damaged', rows, lostParents };
     index.setWhole(row, generation);
   }
   return null;

@@ -1,34 +1,9 @@
-import { type ChunkName, type Disk, DiskError, type DiskFile, type SnapshotStore } from '@smalti/core';
+import { type ChunkName, type Disk, DiskError, type SnapshotStore } from '@smalti/core';
 import { run } from '@smalti/core/steps';
 import { describe, expect, it } from 'vitest';
 import { ChunkIndex } from '../src/chunk-index.ts';
 import { PackFiles } from '../src/files/pack-files.ts';
-import { checkpoint, SMALL, World } from './world.ts';
-
-/** Wraps a disk, and overrides some methods of its pack files. */
-function withPacks(disk: Disk, change: (file: DiskFile) => Partial<DiskFile>): Disk {
-  const changed = (file: DiskFile): DiskFile => {
-    const own = change(file);
-    return new Proxy(file, {
-      get: (target, key) => {
-        if (key in own) return Reflect.get(own, key);
-        const value = Reflect.get(target, key, target);
-        return typeof value === 'function' ? value.bind(target) : value;
-      },
-    });
-  };
-  return new Proxy(disk, {
-    get: (target, key) => {
-      const value = Reflect.get(target, key, target);
-      if (typeof value !== 'function') return value;
-      if (key !== 'open') return value.bind(target);
-      return (path: string, mode: never, done: (error: never, file: DiskFile) => void) =>
-        target.open(path, mode, (error, file) =>
-          done(error as never, error === null && path.startsWith('pack') ? changed(file) : file),
-        );
-    },
-  });
-}
+import { checkpoint, SMALL, World, withPacks } from './world.ts';
 
 /** A disk that counts reads of packs. */
 function counting(disk: Disk, reads: { count: number; bytes: number }): Disk {
@@ -218,10 +193,11 @@ describe('getNow', () => {
 
   it.each([
     ['one I/O error', new DiskError('io', 'pack', 'failed'), 1, { isRead: true, has: true }],
-    ['two I/O errors', new DiskError('io', 'pack', 'failed'), 2, { isRead: false, has: false }],
+    ['two I/O errors', new DiskError('io', 'pack', 'failed'), 2, { isRead: false, has: true }],
+    ['a missing file', new DiskError('missing', 'pack', 'gone'), 2, { isRead: false, has: false }],
     ['a lack of resources', new DiskError('full', 'pack', 'no buffers'), 2, { isRead: false, has: true }],
     ['a failed allocation', new RangeError('allocation failed'), 2, { isRead: false, has: true }],
-  ])('forgets a chunk only if the device fails twice: %s', (_, error, times, expected) => {
+  ])('forgets a chunk only if its file is gone: %s', (_, error, times, expected) => {
     const world = new World();
     let failures = 0;
     const disk = withPacks(world.node.ports.disk, (file) => ({

@@ -2,6 +2,8 @@ import {
   CheckpointCutter,
   type ChunkName,
   cursor,
+  type Disk,
+  type DiskFile,
   itemSource,
   type Manifest,
   type Meter,
@@ -102,4 +104,29 @@ export class World {
   collect(ms = 60_000): void {
     this.sim.runSync(this.node.clock.now() + ms);
   }
+}
+
+/** Wraps a disk, and overrides some methods of its pack files. */
+export function withPacks(disk: Disk, change: (file: DiskFile) => Partial<DiskFile>): Disk {
+  const changed = (file: DiskFile): DiskFile => {
+    const own = change(file);
+    return new Proxy(file, {
+      get: (target, key) => {
+        if (key in own) return Reflect.get(own, key);
+        const value = Reflect.get(target, key, target);
+        return typeof value === 'function' ? value.bind(target) : value;
+      },
+    });
+  };
+  return new Proxy(disk, {
+    get: (target, key) => {
+      const value = Reflect.get(target, key, target);
+      if (typeof value !== 'function') return value;
+      if (key !== 'open') return value.bind(target);
+      return (path: string, mode: never, done: (error: never, file: DiskFile) => void) =>
+        target.open(path, mode, (error, file) =>
+          done(error as never, error === null && path.startsWith('pack') ? changed(file) : file),
+        );
+    },
+  });
 }

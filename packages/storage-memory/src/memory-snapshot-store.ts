@@ -118,8 +118,8 @@ export class MemorySnapshotStore implements SnapshotStore {
     const kept = { ...manifest };
     let refused: SmaltiError | null = null;
     const commit = (): null => {
-      const missing = this.#reached(kept.root, true);
-      if (typeof missing === 'string') {
+      const { missing } = this.#reach(kept.root);
+      if (missing !== undefined) {
         const message = `the checkpoint at ${showCursor(kept.anchor)} is incomplete: chunk ${missing} is missing`;
         refused = new SmaltiError('STORAGE_RANGE', message, { retryable: true, details: { part: missing } });
         return null;
@@ -235,27 +235,30 @@ export class MemorySnapshotStore implements SnapshotStore {
     return null;
   }
 
-  /** Returns all chunks reachable from `root`. If `whole` is set and a chunk is missing, returns that chunk's name instead. */
-  #reached(root: ChunkName, whole: boolean): ReadonlySet<ChunkName> | ChunkName {
+  /** Returns the chunks reachable from `root`, the first missing one, and whether the loss of an inner node hides others. */
+  #reach(root: ChunkName) {
     const { parts: chunks } = this.data;
-    const reached = new Set<ChunkName>();
+    const names = new Set<ChunkName>();
+    let missing: ChunkName | undefined;
+    let lacksParent = false;
     try {
-      const search = reach(root, this.#options.hasher, (name) => reached.has(name));
+      const search = reach(root, this.#options.hasher, (name) => names.has(name));
       for (let step = search.next(); step.done !== true; ) {
         if ('get' in step.value) {
-          step = search.next(step.value.get.map((name) => chunks.get(name) ?? null));
+          const parents = step.value.get.map((name) => chunks.get(name) ?? null);
+          lacksParent ||= parents.includes(null);
+          step = search.next(parents);
           continue;
         }
-        const missing = step.value.names.find((name) => !chunks.has(name));
-        if (whole && missing !== undefined) return missing;
-        for (const name of step.value.names) reached.add(name);
+        missing ??= step.value.names.find((name) => !chunks.has(name));
+        for (const name of step.value.names) names.add(name);
         step = search.next();
       }
     } catch (error) {
       if (!(error instanceof DamagedChunk)) throw error;
-      if (whole) return error.part;
+      return { names, missing: missing ?? error.part, lacksParent: true };
     }
-    return reached;
+    return { names, missing, lacksParent };
   }
 
   #collectLater(afterMs: number): void {
@@ -273,8 +276,15 @@ export class MemorySnapshotStore implements SnapshotStore {
       ...leases.flatMap(({ root }) => root ?? []),
     ];
     const needed = new Set(leases.filter(({ root }) => root === null).flatMap(({ put }) => [...put]));
-    for (const root of roots) for (const name of this.#reached(root, false)) needed.add(name as ChunkName);
-    for (const name of this.data.parts.keys()) if (!needed.has(name)) this.data.parts.delete(name);
+    let isPaused = false;
+    for (const root of roots) {
+      const { names, lacksParent } = this.#reach(root);
+      for (const name of names) needed.add(name);
+      // The children of a lost inner node are unknown, and a repair may need them.
+      isPaused ||= lacksParent && this.data.manifests.some((manifest) => manifest.root === root);
+    }
+    if (!isPaused)
+      for (const name of this.data.parts.keys()) if (!needed.has(name)) this.data.parts.delete(name);
     const ends = leases.map(({ until }) => until - now);
     if (ends.length > 0) this.#collectLater(Math.min(DAY_MS, ...ends));
   }

@@ -1,7 +1,6 @@
 import { type ChunkName, DiskError, isNameOf } from '@smalti/core';
 import { run as runSteps, type Steps, TimeSlice } from '@smalti/core/steps';
 import type { ChunkIndex, Place } from '../chunk-index.ts';
-import { isFull } from '../errors.ts';
 import { type Environment, TURN_MS } from './environment.ts';
 import type { IndexFiles } from './index-files.ts';
 
@@ -41,7 +40,7 @@ export class ChunkReads {
     this.#indexFiles = indexFiles;
   }
 
-  /** Reads a chunk. `done` receives null if the chunk is missing or damaged. A damaged chunk is removed from the index. */
+  /** Reads a chunk. `done` receives null if the chunk is missing, damaged or unreadable. Only a damaged chunk is removed from the index. */
   get(name: ChunkName, done: (bytes: Uint8Array | null) => void): void {
     const place = this.#index.get(name);
     if (place === null) {
@@ -70,13 +69,11 @@ export class ChunkReads {
     try {
       bytes = retryOnce(readNow);
     } catch (error) {
-      // Neither a lack of resources nor an exception that the device did not cause is evidence of damage.
-      if (error instanceof DiskError && !isFull(error)) this.#lose(name, place, error);
-      else this.#env.logger.warn('a checkpoint chunk cannot be read at the moment', { part: name, error });
+      this.#failed(name, place, error);
       return null;
     }
     if (this.#verify(name, place, bytes)) return bytes;
-    this.#lose(name, place, null);
+    this.#failed(name, place, null);
     return null;
   }
 
@@ -122,7 +119,7 @@ export class ChunkReads {
       const from = one.at - (found?.at ?? 0);
       const chunk = found?.kept(found.bytes.subarray(from, from + one.length)) ?? null;
       const isGood = chunk !== null && this.#verify(one.name, one, chunk);
-      if (!isGood) this.#lose(one.name, one, error);
+      if (!isGood) this.#failed(one.name, one, error);
       one.done(isGood ? chunk : null);
       if (!timeSlice.did(one.length)) continue;
       scheduler.pacer?.worked(timeSlice.elapsedMs);
@@ -137,14 +134,20 @@ export class ChunkReads {
     return isGood;
   }
 
-  #lose(name: ChunkName, { pack, at }: Place, error: unknown): void {
+  /** Handles wrong bytes (`error` is null) or a failed read. An I/O error may pass, so it is no evidence of damage. */
+  #failed(name: ChunkName, place: Place, error: unknown): void {
     const { logger, meter, disk } = this.#env;
-    // The chunk may have been copied to another pack during the read. In that case its new location stays valid.
-    this.#index.lose(name, pack, at);
-    this.#indexFiles.distrust(pack);
+    const fields = { file: `${disk.location}/${place.pack.file.path}`, offset: place.at, part: name, error };
+    const isDamage = error === null || (error instanceof DiskError && error.code === 'missing');
+    if (!(/* mark: read-error-is-no-damage */ isDamage)) {
+      if (this.#index.setUnreadable(name, place))
+        logger.warn('a checkpoint chunk cannot be read at the moment', fields);
+      return;
+    }
+    this.#index.lose(name, place);
+    this.#indexFiles.distrust(place.pack);
     meter.count('chunks.damaged_parts');
-    const where = { file: `${disk.location}/${pack.file.path}`, offset: at, part: name };
-    logger.warn('a checkpoint chunk is damaged, and must be fetched again', { ...where, error });
+    logger.warn('a checkpoint chunk is damaged, and must be fetched again', fields);
   }
 }
 

@@ -64,8 +64,8 @@ export class PackFiles {
   }
 
   /**
-   * Reads a chunk. `done` is called once, asynchronously, with null if the chunk is missing or damaged. A damaged chunk is removed from
-   * the index.
+   * Reads a chunk. `done` is called once, asynchronously, with null if the chunk is missing, damaged or unreadable. Only a damaged chunk
+   * is removed from the index.
    */
   get(name: ChunkName, done: (bytes: Uint8Array | null) => void): void {
     this.#reads.get(name, done);

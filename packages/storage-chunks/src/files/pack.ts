@@ -12,8 +12,10 @@ export interface Pack {
   chunks: number;
   /** The number of reads in flight. The file stays open until they finish. */
   reading: number;
-  /** The index generation that began when a chunk of this pack was last found damaged or unreadable. */
+  /** The index generation that began when a chunk of this pack was last found damaged. */
   damagedIn?: number;
+  /** True if I/O errors have kept the scan from a part of the file, which may hold chunks that the index lacks. */
+  hasUnscanned?: boolean;
   /** True once the pack was removed from the store. */
   removed: boolean;
 }

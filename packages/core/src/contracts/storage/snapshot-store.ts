@@ -52,14 +52,15 @@ export interface SnapshotStore {
    */
   has(name: ChunkName): boolean;
   /**
-   * Reads a chunk, or gives null if it is missing or corrupt. The bytes may be a view into a shared buffer. Called for each chunk
+   * Reads a chunk, or gives null if it is missing or corrupt. After an I/O error a store should give null but keep the chunk, because
+   * the runtime reads it again. The bytes may be a view into a shared buffer. Called for each chunk
    * that is served or installed. A caller that needs many chunks requests them in one event loop turn.
    */
   get(name: ChunkName, done: StoreCallback<Uint8Array | null>): void;
   /**
    * Reads a chunk synchronously, and verifies it against its name. Returns null if the chunk is missing or corrupt. As after `get`,
    * a corrupt chunk then counts as missing, and can be put again. The method never throws: a store that has failed or is closed returns
-   * null. Otherwise, null while `has` stays true means a temporary failure, such as a lack of memory. A store that cannot read
+   * null. Otherwise, null while `has` stays true means a temporary failure, such as an I/O error. A store that cannot read
    * synchronously omits the method.
    *
    * It may be called at any time, and must find a chunk that garbage collection is moving. The store never changes the returned bytes

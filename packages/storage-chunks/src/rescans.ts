@@ -1,0 +1,56 @@
+import { backoffMs, type Timer } from '@smalti/core';
+import type { Steps } from '@smalti/core/steps';
+import type { ChunkIndex } from './chunk-index.ts';
+import type { Environment } from './files/environment.ts';
+import type { PackFiles } from './files/pack-files.ts';
+import type { Journal } from './journal.ts';
+import { rescanPack } from './recovery.ts';
+
+/** The first and the longest pause before a scan, in milliseconds. */
+const FIRST_PAUSE_MS = 1_000;
+const MAX_PAUSE_MS = 60_000;
+
+interface RescanDeps {
+  readonly env: Environment;
+  readonly index: ChunkIndex;
+  readonly files: PackFiles;
+}
+
+/** Scans the packs that had I/O errors at the start again, until they can be read or are removed. */
+export class Rescans {
+  readonly #deps: RescanDeps;
+  readonly #journal: Journal;
+  readonly #completed: () => void;
+  #timer: Timer | null = null;
+
+  /** @param completed is called when a pack has been read to its end. */
+  constructor(deps: RescanDeps, journal: Journal, completed: () => void) {
+    this.#deps = deps;
+    this.#journal = journal;
+    this.#completed = completed;
+    this.#schedule(0);
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+  }
+
+  #schedule(attempt: number): void {
+    const { env, files } = this.#deps;
+    if (this.#journal.fault !== null || ![...files.packs].some((pack) => pack.hasUnscanned)) return;
+    this.#timer = env.clock.setTimer(backoffMs(FIRST_PAUSE_MS, attempt, MAX_PAUSE_MS), () =>
+      this.#journal.submit(
+        () => this.#scan(),
+        () => this.#schedule(attempt + 1),
+      ),
+    );
+  }
+
+  *#scan(): Steps<void> {
+    const { env, index, files } = this.#deps;
+    for (const pack of [...files.packs].filter((each) => each.hasUnscanned)) {
+      yield* rescanPack(env, index, files, pack);
+      if (!pack.hasUnscanned) this.#completed();
+    }
+  }
+}
