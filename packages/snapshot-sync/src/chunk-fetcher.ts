@@ -42,6 +42,8 @@ export class ChunkFetcher {
   #rounds = 0;
   /** The time since which no responding peer has had the missing chunks, or null. */
   #unservedSince: number | null = null;
+  /** True once chunks are also requested from the peers that offer only other checkpoints. */
+  #asksAll = false;
 
   constructor(settings: Settings, nonce: number, cx: SessionContext) {
     const { heartbeatMs, electionMs } = cx.timing;
@@ -110,6 +112,7 @@ export class ChunkFetcher {
     this.#plan(missingChunks, cx);
     this.#ask(cx);
     this.#notice(missingChunks, now);
+    this.#widenRepair(missingChunks, cx);
     this.#wake(cx, now);
   }
 
@@ -294,6 +297,14 @@ export class ChunkFetcher {
     this.#unservedSince = unserved ? (this.#unservedSince ?? now) : null;
   }
 
+  /** The last intact copy of a chunk that a repair needs may belong to another checkpoint. */
+  #widenRepair(missingChunks: MissingChunks, cx: SessionContext): void {
+    const now = cx.clock.now();
+    if (this.#asksAll || this.unservedMs(now) < cx.timing.electionMs) return;
+    this.#asksAll = missingChunks.anchor.at.index <= cx.verified.index;
+    if (this.#asksAll) for (const peer of this.#offers.keys()) this.#recordOffer(peer, missingChunks, now);
+  }
+
   /** Returns true if the peer has already reported that it lacks every chunk of the request. */
   #isVain({ id, peer }: Request): boolean {
     const lacks = this.#lacks.get(peer);
@@ -311,7 +322,9 @@ export class ChunkFetcher {
   }
 
   #recordOffer(peer: PeerId, missingChunks: MissingChunks, now: number): void {
-    const has = this.#offers.get(peer)?.some(({ root }) => root === missingChunks.anchor.root) ?? false;
+    const has =
+      this.#offers.get(peer)?.some(({ root }) => this.#asksAll || root === missingChunks.anchor.root) ??
+      false;
     this.#peers.says(peer, has ? HERE : null, now);
   }
 

@@ -16,7 +16,6 @@ import {
 import type { SessionContext } from './context.ts';
 import type { Settings } from './options.ts';
 import { WantedChunks } from './wanted-chunks.ts';
-import { WholeChunks } from './whole-chunks.ts';
 
 /** The memory budget reserved for a Merkle tree chunk that may have children, as a multiple of the format's `maxBytes`. */
 const COST_OF_NODE = SEGMENT_BOUNDS;
@@ -41,8 +40,8 @@ const MAX_ROOTS = 8;
 export type Arrival = 'good' | 'unneeded' | 'damaged';
 
 /**
- * Tracks the chunks of one checkpoint that this node lacks. It descends the Merkle tree where hashes differ, reuses chunks that an
- * earlier session stored, and stores new chunks as they arrive.
+ * Tracks the chunks of one checkpoint that this node lacks. It walks the inner nodes of the Merkle tree, from the local store where
+ * possible, and stores new chunks as they arrive. Stored leaves are not read: the install or a later read verifies them.
  */
 export class MissingChunks {
   readonly #settings: Settings;
@@ -50,7 +49,6 @@ export class MissingChunks {
   /** Cached, because it is needed for every chunk and each access to the context runs a revocation check. */
   readonly #hasher: Hasher;
   readonly #view: SnapshotWriter;
-  readonly #whole: WholeChunks;
   /** The lease that protects every chunk that this session stores from garbage collection. */
   readonly #lease: SnapshotLease;
   /**
@@ -60,9 +58,10 @@ export class MissingChunks {
   readonly #rootLeases: SnapshotLease[] = [];
   #anchor: Anchor;
   #plan: ChunkPlan;
-  /** True once local checkpoints are no longer trusted to be complete. Every chunk is then checked. */
+  /** True once stored leaves are no longer trusted. Every chunk is then read. */
   #everything = false;
-  #repairs = 0;
+  /** The chunks that installs have reported missing. */
+  readonly #repaired = new Set<ChunkName>();
   /** The chunks taken from the fetch plan but not yet obtained, with the memory reserved for each. */
   readonly #needed = new Map<ChunkName, number>();
   #neededBytes = 0;
@@ -80,7 +79,7 @@ export class MissingChunks {
   fetchedBytes = 0;
   /** The peak bytes of chunks that were fetched but not yet stored. */
   mostHeldBytes = 0;
-  /** The number of chunks and subtrees found locally. */
+  /** The number of chunks found locally. */
   reused = 0;
   /** The error that ends the session, or null. */
   failure: SmaltiError | null = null;
@@ -93,7 +92,6 @@ export class MissingChunks {
     this.#anchor = anchor;
     this.#lease = view.lease(null, cx.clock.now() + LEASE_MS);
     this.#rootLeases.push(view.lease(anchor.root, cx.clock.now() + LEASE_MS));
-    this.#whole = new WholeChunks(view, cx.hasher, cx.clock, () => cx.wakeAfter(0));
     this.#plan = this.#newPlan();
   }
 
@@ -121,6 +119,11 @@ export class MissingChunks {
     return this.#wanted.size;
   }
 
+  /** True if a chunk is known to be missing from the local store, and no local read is in progress. */
+  get needsPeers(): boolean {
+    return this.#localReads + this.#localCandidates.length === 0 && this.#needed.size + this.#missed.size > 0;
+  }
+
   /** True if so much received data is not yet durable that requests must pause. */
   get full(): boolean {
     return this.#puttingBytes + this.#batchBytes >= this.#settings.windowBytes * UNSYNCED_SHARE;
@@ -129,7 +132,7 @@ export class MissingChunks {
   /** True when all chunks are in the store. */
   get done(): boolean {
     const idle = this.#localReads === 0 && this.#puttingBytes === 0 && this.#batch.size === 0;
-    return idle && this.#whole.done && this.#plan.done && this.#missed.size === 0;
+    return idle && this.#plan.done && this.#missed.size === 0;
   }
 
   needs(name: ChunkName): boolean {
@@ -140,7 +143,7 @@ export class MissingChunks {
   moveTo(anchor: Anchor): void {
     this.#anchor = anchor;
     this.#everything = false;
-    this.#repairs = 0;
+    this.#repaired.clear();
     if (this.#rootLeases.length === MAX_ROOTS) this.#rootLeases.shift()?.release();
     this.#rootLeases.push(this.#view.lease(anchor.root, this.#cx.clock.now() + LEASE_MS));
     this.#begin();
@@ -161,7 +164,6 @@ export class MissingChunks {
 
   /** Finds more missing chunks while the memory window has space. Called on each poll. */
   fill(): void {
-    if (!this.#whole.done) return;
     while (this.#hasRoom) {
       const [name] = this.#plan.take(1);
       if (name === undefined) break;
@@ -244,13 +246,15 @@ export class MissingChunks {
 
   /** Fetches a chunk that an install reported missing, even if the store claims to have it. */
   repair(chunk: ChunkName): void {
-    this.#repairs += 1;
-    if (this.#repairs <= MAX_REPAIRS) {
+    // A store that fails every read would otherwise receive the whole checkpoint.
+    const isRepeated = this.#repaired.has(chunk);
+    this.#repaired.add(chunk);
+    if (!isRepeated && this.#repaired.size <= MAX_REPAIRS) {
       this.#missed.add(chunk);
       this.#wanted.add(chunk);
       return;
     }
-    if (this.#everything) {
+    if (isRepeated || this.#everything) {
       this.#fail(`chunk ${chunk} of the checkpoint keeps disappearing after it is stored`);
       return;
     }
@@ -269,8 +273,8 @@ export class MissingChunks {
   }
 
   #newPlan(): ChunkPlan {
-    const whole = (name: ChunkName): boolean => {
-      if (this.#everything || !this.#whole.has(name)) return false;
+    const whole = (name: ChunkName, isChildless = false): boolean => {
+      if (this.#everything || !isChildless || !this.#view.has(name)) return false;
       this.reused += 1;
       return true;
     };

@@ -161,7 +161,8 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
     if (younger && (missingChunks.bytes.added === 0 || unserved >= 2 * timing.electionMs)) {
       this.#move(missingChunks, anchor, cx);
     } else if (!younger && unserved >= Math.min(this.#settings.fetchTimeoutMs, 8 * timing.electionMs)) {
-      this.#fail(this.#nobodyHas(missingChunks));
+      // The local store may have the rest.
+      if (missingChunks.needsPeers) this.#fail(this.#nobodyHas(missingChunks));
     }
   }
 

@@ -1,6 +1,7 @@
 import type {
   Anchor,
   AnyStateMachine,
+  ChunkName,
   Cursor,
   Entry,
   Index,
@@ -71,6 +72,9 @@ export class HostedSession {
   /** The checkpoint whose chunks are being fetched. */
   #expected: ExpectedCheckpoint | null = null;
   #progress: SyncProgress | null = null;
+  /** The local chunks whose read has counted as progress, and the time from which the next one counts. */
+  readonly #countedReads = new Set<ChunkName>();
+  #countsReadAt = 0;
   #mostBytes = 0;
   #mostVerified: number;
   #over = false;
@@ -164,6 +168,16 @@ export class HostedSession {
     this.#progressed();
   }
 
+  /** Counts local work as progress. Each chunk counts once, so that a loop still ends. Sampling the reads keeps that record small. */
+  #read(name: ChunkName): void {
+    const now = this.#host.port.platform.clock.now();
+    this.#engineSession.progressed();
+    if (now < this.#countsReadAt || this.#countedReads.has(name)) return;
+    this.#countedReads.add(name);
+    this.#countsReadAt = now + this.#host.port.timing.heartbeatMs;
+    for (const timer of [this.#stall, this.#credit, this.#fallback]) timer.renew();
+  }
+
   /** Resets the timers, because missing data has been stored or is being written. */
   #progressed(): void {
     this.#stall.renew();
@@ -189,7 +203,7 @@ export class HostedSession {
         const { anchor } = this.#engineSession.view;
         if (anchor?.root === root) next = anchor;
       },
-      read: () => this.#engineSession.progressed(),
+      read: (name) => this.#read(name),
       putting: (chunks) => {
         if (next !== null) this.#expected = this.#engineSession.expect(next);
         next = null;

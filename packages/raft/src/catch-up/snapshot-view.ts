@@ -33,7 +33,7 @@ export interface PutHooks {
   /** Called when the session takes a lease on a checkpoint's root hash. The session may now fetch that checkpoint's chunks. */
   kept(root: ChunkName): void;
   /** Called when the session has read a chunk from this node's store. */
-  read(): void;
+  read(name: ChunkName): void;
   /** Called with chunks that are being written. */
   putting(chunks: ReadonlyMap<ChunkName, Uint8Array>): void;
   /** Called when chunks are durable. @param isFresh true if any of them was new to the store. */
@@ -67,7 +67,7 @@ function viewOf(
   instance: StrategyInstance,
   port: ViewPort,
   isHidden: () => boolean,
-  afterRead?: () => void,
+  afterRead?: (name: ChunkName) => void,
 ): SnapshotView {
   const { strategy } = instance;
   const { clock } = port.platform;
@@ -97,7 +97,7 @@ function viewOf(
         instance.post(() => {
           reads -= 1;
           instance.call('the callback of get', () => done(error, bytes));
-          afterRead?.();
+          if (bytes !== null) afterRead?.(checked);
         });
       };
       if (isHidden()) onRead(null, null);

@@ -19,9 +19,9 @@ export interface ChunkPlanOptions {
   /**
    * Returns true if this chunk and its whole subtree are stored locally, for example because the chunk is reachable from the root of a
    * complete checkpoint. The plan then skips the subtree. A chunk that is merely present may lack descendants: `take` returns it like
-   * any other, and the caller supplies its bytes from the local store.
+   * any other, and the caller supplies its bytes from the local store. `isChildless` is true for a chunk that has no descendants.
    */
-  readonly whole: (name: ChunkName) => boolean;
+  readonly whole: (name: ChunkName, isChildless?: boolean) => boolean;
 }
 
 /** The byte counts of a checkpoint, as far as they are known. A chunk counts once per reference. */
@@ -109,7 +109,7 @@ export class ChunkPlan {
       const taken = this.#taken.get(name);
       if (taken !== undefined) {
         taken.push(next);
-      } else if (this.#deps.whole(name)) {
+      } else if (this.#deps.whole(name, !mayHaveChildren(next.expected, format))) {
         this.#reused += subtreeBytes(next.expected, format);
       } else {
         this.#taken.set(name, [next]);
