@@ -33,8 +33,9 @@ import type { Captured } from './capture.ts';
 import { CheckpointWaiters } from './checkpoint-waiters.ts';
 import { type CheckpointStart, CheckpointsInLog, type OpenMarker } from './checkpoints-in-log.ts';
 import { Cutting } from './cutting.ts';
-import type { Installer } from './installer.ts';
-import { KeptCheckpoints } from './kept-checkpoints.ts';
+import type { RepairPort } from './damage-repair.ts';
+import { KEPT_CHECKPOINTS, KeptCheckpoints } from './kept-checkpoints.ts';
+import { joinsLog } from './local-repair.ts';
 import { Pager, type PagerDeps } from './pager.ts';
 import { Pruner } from './pruner.ts';
 import { Quarantine } from './quarantine.ts';
@@ -67,8 +68,13 @@ export interface CheckpointerDeps {
   quarantine(why: Distrust | null): void;
   emit(news: CheckpointEvent): void;
   /** Required if `options.paging` is set. */
-  readonly paged?: Pick<PagerDeps, 'machine' | 'applier' | 'capture'> & Pick<Installer, 'repairLocally'>;
+  readonly paged?: Pick<PagerDeps, 'machine' | 'applier' | 'capture'>;
+  /** Connects the repair of a damaged state to the installer and the sync sessions. */
+  readonly repair: RepairPort;
 }
+
+/** The limit on the agreed checkpoints that are kept until a repair is verified. */
+const MAX_KEPT_CHECKPOINTS = 8;
 
 const NO_AGREEMENT = {
   disputed: 'the replicas did not agree on it',
@@ -95,6 +101,8 @@ export class Checkpointer {
   #computed: Manifest | null = null;
   /** The open checkpoint marker at the time when this node's checkpoint for it failed. */
   #gaveUpOn: OpenMarker | null = null;
+  /** The checkpoint with which damage was last repaired, and whether all its chunks have been read since. */
+  #repaired: { readonly index: Index; isVerified: boolean } | null = null;
   #timer: Timer | null = null;
   #timerAt = Number.POSITIVE_INFINITY;
   #closed = false;
@@ -155,6 +163,7 @@ export class Checkpointer {
       // The state depends only on a checkpoint that was computed from it. The replay writes the chunks of an earlier one again.
       ({ root }, chunk) => root === this.#computed?.root && this.pager?.lost(chunk),
     );
+    this.#kept.loadedAt(start?.anchor.at.index ?? 0);
     this.#pruner = new Pruner(options.keepBytes, {
       context,
       driver,
@@ -165,15 +174,25 @@ export class Checkpointer {
     this.#quarantine = new Quarantine(options.divergenceSpan, {
       context,
       driver,
-      skipsInLog,
       unsaved: this.#unsaved,
-      repairLocally: (done) =>
-        !this.#kept.isBusy && !this.#pruner.isBusy && paged?.repairLocally(done) === true,
+      repair: {
+        ...deps.repair,
+        isBusy: () => this.#kept.isBusy || this.#pruner.isBusy || deps.repair.isBusy(),
+      },
+      ownAnchors: () =>
+        store
+          .manifests()
+          .flatMap(({ agreed, anchor: at, root }) =>
+            agreed && joinsLog(context.consensus, at) ? [{ at, root }] : [],
+          ),
       enter: (why) => {
         deps.quarantine(why);
         if (why === null) deps.emit({ stage: 'repaired' });
       },
     });
+    // The last process may have kept more checkpoints than usual because it had not verified a repair yet.
+    if (start !== null && store.manifests().filter(({ agreed }) => agreed).length > KEPT_CHECKPOINTS)
+      this.#verifyRepair(start.anchor);
   }
 
   // Notifications from the applier
@@ -278,14 +297,33 @@ export class Checkpointer {
     this.#checkpointsInLog = new CheckpointsInLog(start);
     this.#own = start?.anchor ?? null;
     this.#computed = null;
-    this.pager?.reset();
-    // Damage seldom stops at one chunk.
-    if (start !== null && this.#quarantine.isUnreadable) this.pager?.checkAll(start.anchor.root);
+    this.pager?.reset(start?.anchor.root);
+    this.#repaired = null;
+    if (start !== null && this.#quarantine.isUnreadable) this.#verifyRepair(start.anchor);
     this.#cutting.reset();
-    this.#kept.changed();
+    this.#kept.loadedAt(start?.anchor.at.index ?? 0);
     this.#pruner.restart();
     this.#quarantine.replaced();
     this.#deps.context.wake();
+  }
+
+  /** Damage seldom stops at one chunk, and a paged state is installed without reading its leaves. */
+  #verifyRepair({ at, root }: Anchor): void {
+    this.#repaired = { index: at.index, isVerified: false };
+    this.pager?.checkAll(root);
+  }
+
+  /** Returns how many agreed checkpoints to keep. A repair that is not verified yet may have to fall back to an earlier one. */
+  #keptCount(): number {
+    const repaired = this.#repaired;
+    if (repaired === null) return KEPT_CHECKPOINTS;
+    if (!repaired.isVerified && this.pager?.isChecking === true) return MAX_KEPT_CHECKPOINTS;
+    if (!repaired.isVerified) this.#pruner.soon();
+    repaired.isVerified = true;
+    // The checkpoint before may still be damaged, and then keeps the store from collecting garbage.
+    return this.#cutting.waitsForSpace && this.#kept.newest?.at.index === repaired.index
+      ? 1
+      : KEPT_CHECKPOINTS;
   }
 
   /**
@@ -293,7 +331,8 @@ export class Checkpointer {
    * checkpoint or a newer one is installed.
    */
   lacks(anchor: Anchor, damage: SmaltiError): void {
-    this.#quarantine.lacks(anchor, damage);
+    this.#kept.loadedAt(anchor.at.index);
+    this.#quarantine.lacks(anchor, damage, this.#deps.context.platform.clock.now());
     this.#deps.context.wake();
   }
 
@@ -387,7 +426,11 @@ export class Checkpointer {
     inMs = Math.min(inMs, pagerMs, this.#unsaved.poll(now));
     // The repair of an unreadable state may need any checkpoint and any entry that this node has.
     const { isUnreadable } = this.#quarantine;
-    if (!isUnreadable) inMs = Math.min(inMs, this.#kept.poll(now), this.#pruner.poll(now));
+    if (isUnreadable) this.#kept.announce();
+    else {
+      this.#kept.retain(this.#keptCount());
+      inMs = Math.min(inMs, this.#kept.poll(now), this.#pruner.poll(now));
+    }
     const agreed = isUnreadable ? this.#newestAgreed() : this.#checkpointsInLog.agreed;
     inMs = Math.min(inMs, this.#quarantine.poll(now, agreed));
     this.#arm(now + inMs);
@@ -424,7 +467,6 @@ export class Checkpointer {
     const damage = this.pager?.damage ?? null;
     if (damage === null || this.#quarantine.isUnreadable) return;
     this.#cutting.reset();
-    this.pager?.reset();
     const text = `the paged state is damaged: ${damage.message}`;
     const error = new SmaltiError('STORAGE_CORRUPT', text, { details: { part: damage.part }, cause: damage });
     this.#quarantine.unreadable(

@@ -11,7 +11,7 @@ import {
 import { type Steps, yieldToForeground } from '@smalti/core/steps';
 import { getChunks } from './checkpoint-reader.ts';
 
-/** The dependencies of {@link findLostChunk}. */
+/** The dependencies of {@link findLostChunks}. */
 export interface ChunkCheckDeps {
   readonly store: Pick<SnapshotStore, 'has' | 'get'>;
   readonly hasher: Hasher;
@@ -27,23 +27,23 @@ export interface ChunkCheck {
 }
 
 /**
- * Returns the first chunk of a checkpoint that is missing or damaged, or null. The check is background work. It goes on past damage, so
+ * Returns the chunks of a checkpoint that are missing, damaged or unreadable. The check is background work. It goes on past damage, so
  * that the store forgets every damaged chunk, and one repair fetches them all. The caller must keep the checkpoint from being deleted.
  *
  * @throws the store's errors.
  */
-export function* findLostChunk(
+export function* findLostChunks(
   deps: ChunkCheckDeps,
   root: ChunkName,
   check: ChunkCheck,
-): Steps<DamagedChunk | null> {
+): Steps<ChunkName[]> {
   const { store, hasher, clock, scheduler } = deps;
-  let lost: DamagedChunk | null = null;
+  const lost = new Set<ChunkName>();
   function* read(names: readonly ChunkName[]): Steps<readonly (Uint8Array | null)[]> {
     const chunks = yield* getChunks(store, names);
     const began = clock.now();
-    const name = names.find((each, i) => chunks[i] == null || !isNameOf(each, chunks[i], hasher));
-    if (name !== undefined) lost ??= new DamagedChunk(name, 'it is missing or damaged');
+    for (const [i, name] of names.entries())
+      if (chunks[i] == null || !isNameOf(name, chunks[i], hasher)) lost.add(name);
     yield* yieldToForeground(clock, scheduler, clock.now() - began);
     return chunks;
   }
@@ -55,15 +55,32 @@ export function* findLostChunk(
         continue;
       }
       const { names } = step.value;
-      const missing = names.find((name) => !store.has(name));
-      if (missing !== undefined) lost ??= new DamagedChunk(missing, 'it is missing');
+      for (const name of names) if (!store.has(name)) lost.add(name);
       const unread = names.filter((name) => check.reads(name));
       if (unread.length > 0) yield* read(unread);
       step = search.next();
     }
   } catch (error) {
     if (!(error instanceof DamagedChunk)) throw error;
-    lost ??= error;
+    lost.add(error.part);
   }
-  return lost;
+  return [...lost];
+}
+
+/**
+ * Reads all chunks of a checkpoint, and returns one that is lost, or null. The findings are read again at the end, because a repair may
+ * have replaced them, or an I/O error may have passed.
+ */
+export function* verifyChunks(
+  deps: ChunkCheckDeps,
+  root: ChunkName,
+  isCancelled: () => boolean,
+): Steps<DamagedChunk | null> {
+  for (const name of yield* findLostChunks(deps, root, { reads: () => true, isCancelled })) {
+    if (isCancelled()) break;
+    const [bytes] = yield* getChunks(deps.store, [name]);
+    if (bytes == null || !isNameOf(name, bytes, deps.hasher))
+      return new DamagedChunk(name, 'it is missing or damaged');
+  }
+  return null;
 }

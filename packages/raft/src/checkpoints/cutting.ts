@@ -272,16 +272,16 @@ export class Cutting {
       const { name: root, bytes } = pass;
       const format = checkpoint.header.format.version;
       const manifest = { anchor: at, root, format, bytes, agreed: false };
-      // An agreed checkpoint stays. So does one with another root from an earlier process, whose state may be the right one.
+      // A checkpoint with another root stays: it is agreed, or comes from an earlier process, whose state may be the right one.
       const stored = store.manifests().find(({ anchor }) => sameCursor(anchor, at));
-      if (stored !== undefined && (stored.agreed || stored.root !== root)) {
+      if (stored !== undefined && stored.root !== root) {
         this.#stored(job, pass, period);
         this.#deps.cut(manifest);
         return;
       }
       try {
         yield* this.#retryWhileFull(job, (done) => {
-          const agreed = this.#deps.isAgreed(at, root);
+          const agreed = stored?.agreed === true || this.#deps.isAgreed(at, root);
           store.commit({ ...manifest, agreed }, done);
         });
         if (job.over) return;

@@ -1,25 +1,33 @@
-import { type Anchor, type Manifest, SmaltiError, type SnapshotStore, showCursor } from '@smalti/core';
+import {
+  type Anchor,
+  type Index,
+  type Manifest,
+  SmaltiError,
+  type SnapshotStore,
+  showCursor,
+} from '@smalti/core';
 import { call, run, type Steps } from '@smalti/core/steps';
-import type { GenesisEntry } from '../founding/bootstrap.ts';
 import type { Driver } from '../group/driver.ts';
 import type { Applier } from '../machine/applier.ts';
 import { CheckpointReader } from './checkpoint-reader.ts';
 import { EarlyLoad } from './early-load.ts';
 import { discard, type InitialState, type Loaded, loadSteps } from './load.ts';
-import { type LocalRepairDeps, loadOwnState } from './local-repair.ts';
+import { joinsLog, type LocalAttempt, type LocalRepairDeps, loadOwnState } from './local-repair.ts';
 
 /** How long chunks stay leased for an install that makes no progress, in milliseconds. */
 const LEASE_MS = 60_000;
 
 /** The dependencies of the installer. */
 export interface InstallerDeps extends LocalRepairDeps {
-  readonly genesisEntry: GenesisEntry;
-  readonly driver: LocalRepairDeps['driver'] & Pick<Driver, 'syncSession' | 'mayInstall' | 'install'>;
+  readonly driver: LocalRepairDeps['driver'] &
+    Pick<Driver, 'syncSession' | 'mayInstall' | 'install' | 'step'>;
   readonly applier: Pick<Applier, 'paused' | 'pause' | 'resume' | 'install'>;
   /** Returns why this node's own state may not be replaced by the checkpoint yet, or null. */
   refusal(anchor: Anchor): string | null;
   /** Called when the checkpoint has replaced the state, before any later entry is applied. */
   installed(loaded: Loaded | InitialState): void;
+  /** Finds the skip entries after `index`, which applying from there needs. */
+  findSkips(index: Index, done: (error: Error | null) => void): void;
   note(text: string): void;
   /** Called when the snapshot store has failed fatally. */
   fault(error: SmaltiError): void;
@@ -31,13 +39,16 @@ export interface InstallerDeps extends LocalRepairDeps {
  * 1. Read and verify the whole checkpoint, mostly while it is being fetched. Nothing has changed yet. With paging, the state
  *    machine only opens a view, and the store checks in the next step that all chunks are present.
  * 2. Mark it as agreed in the store. From here on, a restart loads it and finishes the install.
- * 3. Reset the log to the checkpoint's position, in one durable write.
+ * 3. Reset the log to the checkpoint's position, in one durable write. A paged repair keeps a log that continues the checkpoint, because
+ *    the leaves are not verified yet, and the next repair may need an earlier state.
  * 4. Replace the state machine, the client sessions and the applied index in memory.
  */
 export class Installer {
   readonly #deps: InstallerDeps;
   /** The load of the checkpoint that is being fetched. */
   #early: EarlyLoad | null = null;
+  /** How often the state was replaced. */
+  #replacements = 0;
   #busy = false;
   #closed = false;
 
@@ -87,28 +98,49 @@ export class Installer {
     return null;
   }
 
+  /** True while a state is being loaded or installed. */
+  get isBusy(): boolean {
+    return this.#busy;
+  }
+
   /**
-   * Replaces a paged state that cannot be read with an earlier one from this node's disk, and leaves the log as it is. Returns false if an
-   * install is in progress. Otherwise `done` is called once, with true if this node has no such state.
+   * Replaces a state that cannot be read with one from this node's disk, and leaves the log as it is. An install may overtake the
+   * search. `done` is called once, with true if this node has no such state at the moment.
    */
-  repairLocally(done: (isImpossible: boolean) => void): boolean {
-    if (this.#busy || this.#closed) return false;
-    this.#busy = true;
-    run(
-      loadOwnState(this.#deps, () => this.#closed),
-      (error, state) => {
-        this.#busy = false;
-        if (error?.code === 'STORAGE_FAILED') this.#deps.fault(error as SmaltiError);
-        else if (error !== null && !this.#closed)
-          this.#deps.note(`cannot repair the state from this node's disk: ${error.message}`);
-        if (state != null) {
-          this.#deps.applier.pause();
-          this.#replace(state);
-        }
-        done(error === null && state == null);
-      },
-    );
-    return true;
+  repairLocally(done: (isImpossible: boolean) => void): void {
+    const replacements = this.#replacements;
+    const isOver = (): boolean => this.#closed || this.#replacements !== replacements;
+    let hasClaimed = false;
+    const claim = (): boolean => {
+      hasClaimed ||= !this.#busy && !isOver();
+      this.#busy ||= hasClaimed;
+      return hasClaimed;
+    };
+    run(this.#repairSteps({ isOver, claim }), (error) => {
+      if (hasClaimed) this.#busy = false;
+      if (error?.code === 'STORAGE_FAILED') this.#deps.fault(error as SmaltiError);
+      else if (error !== null && !this.#closed)
+        this.#deps.note(`cannot repair the state from this node's disk: ${error.message}`);
+      done(error === null && !isOver() && !this.#busy);
+    });
+  }
+
+  *#repairSteps(attempt: LocalAttempt): Steps<void> {
+    const state = yield* loadOwnState(this.#deps, attempt);
+    if (state === null) return;
+    try {
+      yield* this.#findSkips(state);
+    } catch (error) {
+      discard(state);
+      throw error;
+    }
+    this.#deps.applier.pause();
+    this.#deps.driver.step({ type: 'end-repair', cancels: true });
+    this.#replace(state);
+  }
+
+  *#findSkips({ anchor }: Loaded | InitialState): Steps<void> {
+    yield (resume) => this.#deps.findSkips(anchor.at.index, (error) => resume(error, undefined));
   }
 
   close(): void {
@@ -117,7 +149,7 @@ export class Installer {
   }
 
   *#steps(epoch: number, anchor: Anchor, onRead: () => void): Steps<void> {
-    const { store, applier, views } = this.#deps;
+    const { store, applier, views, driver } = this.#deps;
     const wasPaused = applier.paused;
     let loaded: Loaded | null = null;
     // A state machine decides in `openSnapshot` what it must change, so its state has to stay as it is from then on.
@@ -128,11 +160,14 @@ export class Installer {
       const manifest = manifestOf(loaded);
       this.#check(epoch, loaded);
       yield* call<void>((done) => store.commit(manifest, done));
+      if (joinsLog(driver, anchor.at)) yield* this.#findSkips(loaded);
       this.#check(epoch, loaded);
       // No entry may be applied to the old state once the log is reset.
       isPaused = true;
       applier.pause();
-      yield* this.#resetLog(epoch, loaded);
+      if (views !== undefined && joinsLog(driver, anchor.at))
+        driver.step({ type: 'end-repair', cancels: false });
+      else yield* this.#resetLog(epoch, loaded);
     } catch (error) {
       if (isPaused && !wasPaused) applier.resume();
       if (loaded !== null) discard(loaded);
@@ -165,6 +200,7 @@ export class Installer {
   /** If the install meets a damaged chunk, applying stays paused until the next repair. */
   #replace(state: Loaded | InitialState): void {
     const { applier } = this.#deps;
+    this.#replacements += 1;
     if (!applier.install(state)) return;
     this.#deps.installed(state);
     applier.resume();

@@ -13,6 +13,9 @@ import type { GroupContext } from '../group/context.ts';
 /** The retry delay after a failed store operation, such as on a full disk, in milliseconds. */
 const RETRY_DELAY_MS = 5_000;
 
+/** The usual number of agreed checkpoints on a node. */
+export const KEPT_CHECKPOINTS = 2;
+
 /**
  * Manages the checkpoints on this node's disk: it flags checkpoints as agreed and deletes old ones. Two are kept, so that if the newest
  * is damaged, the state can be rebuilt from the older one and the log.
@@ -28,10 +31,13 @@ export class KeptCheckpoints {
   readonly #incomplete: (manifest: Manifest, chunk: unknown) => void;
   /** This node's newest checkpoint, if its chunks are stored but another checkpoint occupies its position. */
   #displaced: { readonly manifest: Manifest; readonly lease: SnapshotLease } | null = null;
+  /** The agreed checkpoints that a start or a repair has passed over. Peers may need their chunks, but nothing here relies on them. */
+  #damaged = new Set<ChunkName>();
   #announced: Cursor | null = null;
   /** A checkpoint that is agreed, but not yet marked as such in the store. */
   #due: Anchor | null = null;
   #useless: Manifest[] = [];
+  #count = KEPT_CHECKPOINTS;
   #busy = false;
   #next = 0;
   #closed = false;
@@ -59,24 +65,42 @@ export class KeptCheckpoints {
     return this.#store.manifests();
   }
 
+  get #sound(): readonly Manifest[] {
+    return this.manifests.filter(({ agreed, root }) => agreed && !this.#damaged.has(root));
+  }
+
+  /** Records that the state was loaded at `index`. Later checkpoints count as damaged until the replay has computed them again. */
+  loadedAt(index: number): void {
+    const later = this.manifests.filter(({ agreed, anchor }) => agreed && anchor.index > index);
+    this.#damaged = new Set(later.map(({ root }) => root));
+    if (later.length > 0) this.#announced = null;
+    this.changed();
+  }
+
+  /** Sets how many agreed checkpoints are kept, with the log after the oldest of them. */
+  retain(count: number): void {
+    if (count !== this.#count) this.changed();
+    this.#count = count;
+  }
+
   /** The newest agreed checkpoint on this disk. */
   get newest(): Anchor | null {
-    const newest = this.manifests.findLast(({ agreed }) => agreed);
+    const newest = this.#sound.at(-1);
     return newest === undefined ? null : { at: newest.anchor, root: newest.root };
   }
 
   /**
-   * The second-newest agreed checkpoint, or null. The log after it is kept, so that a restart can use this checkpoint if the newest is
+   * The oldest agreed checkpoint to keep, or null while there are fewer. The log after it is kept, so that a restart can use this checkpoint if the newest is
    * damaged.
    */
   get before(): Anchor | null {
-    const [before, newest] = this.manifests.filter(({ agreed }) => agreed).slice(-2);
-    return before === undefined || newest === undefined ? null : { at: before.anchor, root: before.root };
+    const before = this.#sound.at(-this.#count);
+    return before === undefined ? null : { at: before.anchor, root: before.root };
   }
 
   /** Returns the root hash of the stored, agreed checkpoint at log position `at`, or null. */
   agreedAt(at: Cursor): ChunkName | null {
-    return this.manifests.find(({ agreed, anchor }) => agreed && sameCursor(anchor, at))?.root ?? null;
+    return this.#sound.find(({ anchor }) => sameCursor(anchor, at))?.root ?? null;
   }
 
   /** Records an agreed root hash. A stored checkpoint with that hash will be marked as agreed. */
@@ -87,6 +111,7 @@ export class KeptCheckpoints {
 
   /** Records a checkpoint that this node has computed. If the store lacks its manifest, that is committed once it is agreed. */
   computed(manifest: Manifest): void {
+    this.#damaged.delete(manifest.root);
     this.#dropDisplaced();
     if (!this.manifests.some(({ root }) => root === manifest.root))
       this.#displaced = { manifest, lease: this.#store.lease(manifest.root, Number.MAX_SAFE_INTEGER) };
@@ -112,11 +137,7 @@ export class KeptCheckpoints {
     if (this.#busy || this.#closed) return Number.POSITIVE_INFINITY;
     if (now < this.#next) return this.#next - now;
     this.#next = Number.POSITIVE_INFINITY;
-    const { newest } = this;
-    if (newest !== null && (this.#announced === null || !sameCursor(newest.at, this.#announced))) {
-      this.#announced = newest.at;
-      this.#newest(newest);
-    }
+    this.announce();
     const mark = this.#marked();
     // Another checkpoint may have taken the same log position in the meantime.
     this.#useless = this.#useless.filter((useless) =>
@@ -124,10 +145,21 @@ export class KeptCheckpoints {
         ({ anchor, root, agreed }) => !agreed && root === useless.root && sameCursor(anchor, useless.anchor),
       ),
     );
-    const old = [...this.#useless, ...outdated(this.manifests)].find((each) => !this.#isHeld(each));
+    const old = [...this.#useless, ...outdated(this.manifests, this.#sound.slice(-this.#count))].find(
+      (each) => !this.#isHeld(each),
+    );
     if (mark !== null) this.#run(now, (done) => this.#markAgreed(mark, done));
     else if (old !== undefined) this.#run(now, (done) => this.#store.drop(old.anchor, done));
     return Number.POSITIVE_INFINITY;
+  }
+
+  /** Reports the newest agreed checkpoint, if it has changed. */
+  announce(): void {
+    const { newest } = this;
+    if (newest !== null && (this.#announced === null || !sameCursor(newest.at, this.#announced))) {
+      this.#announced = newest.at;
+      this.#newest(newest);
+    }
   }
 
   close(): void {
@@ -173,11 +205,15 @@ export class KeptCheckpoints {
   }
 }
 
-/** Returns the checkpoints to delete: all except the two newest agreed ones and any newer ones. */
-export function outdated(manifests: readonly Manifest[]): Manifest[] {
-  const agreed = manifests.filter((each) => each.agreed);
-  const newest = agreed.at(-1);
+/** Returns the checkpoints to delete: all except those in `kept` and any newer ones. */
+export function outdated(
+  manifests: readonly Manifest[],
+  kept = manifests.filter((each) => each.agreed).slice(-KEPT_CHECKPOINTS),
+): Manifest[] {
+  const newest = kept.at(-1);
   if (newest === undefined) return [];
-  const kept = agreed.slice(-2);
-  return manifests.filter((each) => each.anchor.index < newest.anchor.index && !kept.includes(each));
+  return manifests.filter(
+    (each) =>
+      each.anchor.index < newest.anchor.index && !kept.some(({ anchor }) => sameCursor(anchor, each.anchor)),
+  );
 }

@@ -154,6 +154,16 @@ export function isDamage(error: unknown): error is SmaltiError {
   return error instanceof SmaltiError && error.code === 'STORAGE_CORRUPT' && 'part' in error.details;
 }
 
+/** Returns true for the error of a load whose checkpoint has a version that this program does not support. */
+export function isUnsupported(error: unknown): boolean {
+  return error instanceof SmaltiError && error.code === 'STORAGE_VERSION';
+}
+
+/** Returns true if the state machine still supports the version with which the log begins. */
+export function canReplayFromStart(machine: LoadDeps['machine'], { genesis }: GenesisEntry): boolean {
+  return genesis.machineVersion >= versionsOf(machine).oldest;
+}
+
 /** Reads the genesis entry from a checkpoint. Throws like {@link loadSteps}. */
 export function* genesisEntrySteps(reader: CheckpointReader): Steps<GenesisEntry> {
   try {

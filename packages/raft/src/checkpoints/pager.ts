@@ -16,7 +16,7 @@ import { votersOf } from '../engine/state/quorum.ts';
 import type { GroupContext } from '../group/context.ts';
 import type { Applier } from '../machine/applier.ts';
 import type { Captured } from './capture.ts';
-import { findLostChunk } from './chunk-check.ts';
+import { verifyChunks } from './chunk-check.ts';
 
 /** Applying waits for a checkpoint once the overlay exceeds its limit by this factor. */
 const PAUSE_FACTOR = 2;
@@ -62,7 +62,7 @@ export class Pager {
   #storedAt = 0;
   #hasWarnedOfSoleVoter = false;
   /** Identifies the running check of all chunks, or is null. */
-  #check: object | null = null;
+  #check: { readonly root: ChunkName } | null = null;
 
   constructor(deps: PagerDeps, cutting: () => PagerCutting) {
     this.#deps = deps;
@@ -176,21 +176,27 @@ export class Pager {
   checkAll(root: ChunkName): void {
     if (this.#check !== null) return;
     const { context, store, paging } = this.#deps;
-    const check = { reads: () => true, isCancelled: (): boolean => this.#check !== check };
+    const check = { root, isCancelled: (): boolean => this.#check !== check };
     const lease = store.lease(root, Number.MAX_SAFE_INTEGER);
     this.#check = check;
     // The store reports its own failure to the group.
-    run(findLostChunk({ ...context.platform, store }, root, check), (_, lost) => {
+    run(verifyChunks({ ...context.platform, store }, root, check.isCancelled), (_, lost) => {
       lease.release();
       if (check.isCancelled()) return;
       this.#check = null;
       if (lost != null) paging.views.report(lost);
+      context.wake();
     });
   }
 
-  /** Forgets what was known of a state that is being replaced. */
-  reset(): void {
-    this.#check = null;
+  /** True while {@link checkAll} runs. */
+  get isChecking(): boolean {
+    return this.#check !== null;
+  }
+
+  /** Forgets what was known of a state that is replaced. A check of the new state's `root` goes on, so that it finds all damage at once. */
+  reset(root: ChunkName | null = null): void {
+    if (this.#check?.root !== root) this.#check = null;
     this.#storedAt = 0;
     this.#isMarkerUnused = false;
     this.#retryAt = 0;

@@ -1,6 +1,5 @@
 import {
   type Anchor,
-  backoffMs,
   type ChunkName,
   type Cursor,
   type Index,
@@ -12,32 +11,29 @@ import { type Distrust, distrusted } from '../api/errors.ts';
 import { votersOf } from '../engine/state/quorum.ts';
 import type { GroupContext } from '../group/context.ts';
 import type { Driver } from '../group/driver.ts';
-import type { SkipsInLog } from '../machine/skips-in-log.ts';
+import { DamageRepair, type RepairPort } from './damage-repair.ts';
 import type { UnsavedStates } from './unsaved-states.ts';
 
 /** The dependencies of the quarantine. */
 export interface QuarantineDeps {
   readonly context: Pick<GroupContext, 'consensus' | 'note' | 'fail' | 'self' | 'applied' | 'wake'>;
   readonly driver: Pick<Driver, 'repair' | 'step'>;
-  /** Finds agreed checkpoints in log entries that cannot be applied yet. */
-  readonly skipsInLog: Pick<SkipsInLog, 'newestAgreed'>;
   readonly unsaved: Pick<UnsavedStates, 'isEmpty' | 'isFailing'>;
-  /** Starts a repair from this node's own disk, and returns true; or returns false if it cannot start yet. */
-  repairLocally(done: (isImpossible: boolean) => void): boolean;
+  readonly repair: RepairPort;
+  /** Returns this node's agreed checkpoints that its log continues, oldest first. */
+  ownAnchors(): readonly Anchor[];
   /** Stops reads, commands and leadership on this node, while replication and voting continue. Null resumes them. */
   enter(why: Distrust | null): void;
 }
 
 /** The interval at which a repair is requested again, in milliseconds. */
 const REPAIR_MS = 5_000;
-/** The delay before a local repair that could not start is tried again, in milliseconds. */
-const BUSY_MS = 100;
-/** The pause before a local repair doubles up to this many milliseconds while the repairs gain no entry. */
-const MAX_LOCAL_PAUSE_MS = 60_000;
+/** A leader without a state steps down after this many requests for a successor. */
+const MAX_TRANSFERS = 6;
 
 /**
- * Handles a state that differs from the majority's: the node stops answering calls from that state, waits until that state is
- * saved, and requests a repair.
+ * Handles a state that is unreadable, or differs from the majority's: the node stops answering calls from it, waits until a diverged
+ * state is saved, and requests a repair.
  *
  * The quarantine need not survive a restart. A restart replays the log from an agreed checkpoint or from the first entry, which should give
  * the agreed state. If the state still differs, the same checkpoint marker entry reveals the divergence again.
@@ -50,18 +46,15 @@ export class Quarantine {
   #since: number | null = null;
   /** The log index of the last checkpoint counted. */
   #counted = 0 as Index;
-  /** The checkpoint that this node failed to load at startup. */
-  #lacking: Anchor | null = null;
   /** The error with which the node stops once it has tried to save its state, or null. */
   #fatal: SmaltiError | null = null;
   #next = 0;
   #awaitsSave = false;
   #refused = '';
-  /** The unreadable paged state, and the stage of its repair. Only the peers are asked if the state was in quarantine before. */
-  #unreadable: { readonly why: Distrust & { damage: SmaltiError }; stage: 'due' | 'local' | 'peers' } | null =
-    null;
-  /** No local repair starts before this time, so that a chunk that fails again and again cannot keep the node busy. */
-  #localAt = 0;
+  #isUnreadable = false;
+  /** The repair of an unreadable state. It is null if the state had diverged before, because only the peers can repair that. */
+  #repair: DamageRepair | null = null;
+  #transfers = 0;
   /** How many reads in a row have failed without the node getting further. */
   #failures = 0;
   /** The highest index that was applied when a read failed, or -1. */
@@ -105,47 +98,38 @@ export class Quarantine {
    * Called when the node starts without state because its checkpoint is unreadable. That checkpoint, or a newer one, must then be
    * installed.
    */
-  lacks(anchor: Anchor, damage: SmaltiError): void {
-    this.#lacking = anchor;
-    this.#enter({ at: anchor.at, damage });
+  lacks({ at }: Anchor, damage: SmaltiError, now: number): void {
+    this.#beginRepair(at, damage, now);
   }
 
   /** Called when a view has failed to read a chunk, with `applied` as the last applied index. Further calls before the repair do nothing. */
   unreadable(at: Cursor, damage: SmaltiError, applied: Index, now: number): void {
-    if (this.#unreadable !== null) return;
+    if (this.#isUnreadable) return;
     const hasAdvanced = applied > this.#failedAt;
     this.#failedAt = Math.max(this.#failedAt, applied);
     this.#failures = hasAdvanced ? 0 : this.#failures + 1;
-    if (!hasAdvanced) this.#localAt = now + backoffMs(REPAIR_MS, this.#failures, MAX_LOCAL_PAUSE_MS);
-    this.#unreadable = { why: { at, damage }, stage: this.#why === null ? 'due' : 'peers' };
     this.#servesFrom = Math.max(this.#servesFrom ?? 0, applied) as Index;
-    if (this.#why === null) this.#enter({ at, damage });
+    this.#beginRepair(at, damage, now);
   }
 
-  /** True from {@link unreadable} until the state is replaced. */
+  /** True from {@link lacks} or {@link unreadable} until the state is replaced. */
   get isUnreadable(): boolean {
-    return this.#unreadable !== null;
+    return this.#isUnreadable;
   }
 
-  /** Returns the milliseconds to wait, or null if the peers must be asked. */
-  #repairLocally(now: number): number | null {
-    const unreadable = this.#unreadable;
-    if (unreadable === null || unreadable.stage === 'peers') return null;
-    if (unreadable.stage === 'local') return Number.POSITIVE_INFINITY;
-    if (now < this.#localAt) return this.#localAt - now;
-    unreadable.stage = 'local';
-    const hasBegun = this.#deps.repairLocally((isImpossible) => {
-      unreadable.stage = isImpossible ? 'peers' : 'due';
-      this.#next = 0;
-      if (isImpossible) this.#adviseIfAlone(unreadable.why);
+  #beginRepair(at: Cursor, damage: SmaltiError, now: number): void {
+    this.#isUnreadable = true;
+    if (this.#why !== null) return;
+    let hasAdvised = false;
+    this.#repair = new DamageRepair(this.#deps.repair, now, this.#failures, (isImpossible) => {
+      if (isImpossible && !hasAdvised) this.#adviseIfAlone(at, damage);
+      hasAdvised ||= isImpossible;
       this.#deps.context.wake();
     });
-    if (hasBegun) this.#localAt = now + backoffMs(REPAIR_MS, this.#failures, MAX_LOCAL_PAUSE_MS);
-    else unreadable.stage = 'due';
-    return hasBegun ? Number.POSITIVE_INFINITY : BUSY_MS;
+    this.#enter({ at, damage });
   }
 
-  #adviseIfAlone({ at, damage }: { readonly at: Cursor; readonly damage: SmaltiError }): void {
+  #adviseIfAlone(at: Cursor, damage: SmaltiError): void {
     const { consensus, self } = this.#deps.context;
     if (this.#why === null || votersOf(consensus.configuration).some((key) => key !== self)) return;
     const asks =
@@ -153,18 +137,22 @@ export class Quarantine {
         ? ''
         : ', so it asks the learners. If they cannot supply it';
     const text =
-      `${damage.message}. No checkpoint on this node can replace it, and the group has no other voter${asks}: restart the node, in ` +
-      'case the read error has passed. If it has not, restore a backup with `smalti restore`';
+      `${damage.message}. No checkpoint on this node can replace it, and the group has no other voter${asks}: check the disk. The node ` +
+      'keeps reading the chunk, and recovers if the error passes. If it does not, restore a backup with `smalti restore`';
     this.#enter({ at, damage: new SmaltiError(damage.code, text, { details: damage.details }) });
   }
 
-  #leadsOnlyLearners(): boolean {
+  /**
+   * A leader cannot fetch. It has no successor if it is the sole voter, or if the other voters are in quarantine too. After its step-down
+   * it may be elected again, and then brings the other members up to date.
+   */
+  #mustStepDown(): boolean {
     const { consensus } = this.#deps.context;
-    const { configuration } = consensus;
+    const { configuration, leads } = consensus;
+    this.#transfers = leads ? this.#transfers + 1 : 0;
+    if (votersOf(configuration).length > 1) return this.#isUnreadable && this.#transfers > MAX_TRANSFERS;
     return (
-      consensus.leads &&
-      votersOf(configuration).length === 1 &&
-      configuration.learners.some((learner) => consensus.peerOf(keyOf(learner))?.responsive === true)
+      leads && configuration.learners.some((learner) => consensus.peerOf(keyOf(learner))?.responsive === true)
     );
   }
 
@@ -186,10 +174,10 @@ export class Quarantine {
   replaced(): void {
     if (this.#why === null) return;
     this.#why = null;
-    this.#lacking = null;
     // A repair of damage is not one of a divergence.
-    if (this.#since !== null && this.#unreadable === null) this.#since = 0;
-    this.#unreadable = null;
+    if (this.#since !== null && !this.#isUnreadable) this.#since = 0;
+    this.#isUnreadable = false;
+    this.#repair = null;
     if (this.#servesFrom === null) this.#deps.enter(null);
   }
 
@@ -205,24 +193,27 @@ export class Quarantine {
   poll(now: number, agreed: Anchor | null): number {
     if (this.#stopIfDue()) return Number.POSITIVE_INFINITY;
     if (this.#why === null) this.#serveIfReplayed();
-    const waitMs = this.#repairLocally(now);
-    if (waitMs !== null) return waitMs;
-    if (this.#why === null || (agreed ?? this.#lacking) === null) return Number.POSITIVE_INFINITY;
+    const repair = this.#repair;
+    if (repair !== null && now < repair.startsAt) return repair.startsAt - now;
+    const localMs = repair?.poll(now) ?? Number.POSITIVE_INFINITY;
+    if (this.#why === null || agreed === null || repair?.isFirstAttempt === true) return localMs;
+    return Math.min(localMs, this.#askPeers(now, agreed));
+  }
+
+  #askPeers(now: number, newest: Anchor): number {
     const { isEmpty: isSaved } = this.#deps.unsaved;
     if (isSaved && this.#awaitsSave) this.#next = 0;
     this.#awaitsSave = !isSaved;
     if (now < this.#next) return this.#next - now;
-    const anchor = agreed ?? this.#deps.skipsInLog.newestAgreed ?? this.#lacking;
-    if (anchor === null) return Number.POSITIVE_INFINITY;
     this.#next = now + REPAIR_MS;
     // Try again to hand over leadership, in case no successor was ready before.
     this.#deps.context.consensus.transfer(null);
     if (!isSaved) return REPAIR_MS;
-    // A leader cannot fetch, and a sole voter has no successor. Once the repair makes no progress it is elected again, and
-    // then brings its learners up to date.
-    if (this.#leadsOnlyLearners())
+    if (this.#mustStepDown())
       this.#deps.driver.step({ type: 'step-down', reason: 'it must fetch a checkpoint', lasting: true });
-    const refusal = this.#deps.driver.repair(anchor) ?? '';
+    const choice = this.#repair?.choose(newest, this.#deps.ownAnchors());
+    if (choice?.isNext === true) this.#deps.driver.step({ type: 'end-repair', cancels: true });
+    const refusal = this.#deps.driver.repair(choice?.anchor ?? newest) ?? '';
     if (refusal !== '' && refusal !== this.#refused)
       this.#deps.context.note('warn', `the state is not repaired yet: ${refusal}`);
     this.#refused = refusal;

@@ -18,7 +18,16 @@ import { call, run, type Steps } from '@smalti/core/steps';
 import { configurationOf } from '../engine/log/log.ts';
 import { type GenesisEntry, openGenesisEntry } from '../founding/bootstrap.ts';
 import { CheckpointReader } from './checkpoint-reader.ts';
-import { discard, genesisEntrySteps, isDamage, type LoadDeps, type Loaded, loadSteps } from './load.ts';
+import {
+  canReplayFromStart,
+  discard,
+  genesisEntrySteps,
+  isDamage,
+  isUnsupported,
+  type LoadDeps,
+  type Loaded,
+  loadSteps,
+} from './load.ts';
 
 /** The state from which a replica starts. */
 export type Restored =
@@ -27,7 +36,7 @@ export type Restored =
   /** A checkpoint, and the log after it. */
   | { readonly type: 'checkpoint'; readonly loaded: Loaded }
   /**
-   * The log was compacted, and no checkpoint that covers the compacted entries is readable. The node replicates and votes, but applies
+   * The log was compacted or begins with a dropped machine version, and no later checkpoint is readable. The node replicates and votes, but applies
    * nothing until it has fetched the checkpoint `anchor` from its peers.
    */
   | {
@@ -89,7 +98,6 @@ function* restoreSteps(deps: RestoreDeps): Steps<Restored> {
   if (log.last.index === 0) return { type: 'log' };
   const agreed = store.manifests().filter(({ agreed, anchor }) => agreed && anchor.index >= log.base.index);
   let damage: SmaltiError | null = null;
-  const damaged: Manifest[] = [];
   for (const manifest of agreed.reverse()) {
     const anchor = anchorOf(manifest);
     try {
@@ -99,18 +107,19 @@ function* restoreSteps(deps: RestoreDeps): Steps<Restored> {
         discard(loaded);
         throw strange;
       }
-      yield* forget(store, damaged);
       yield* joinLog(log, loaded);
       return { type: 'checkpoint', loaded };
     } catch (error) {
+      if (damage !== null && isUnsupported(error)) break;
       if (!isDamage(error)) throw error;
       deps.note(`${error.message}; ignoring it`);
       damage ??= error;
-      damaged.push(manifest);
     }
   }
   if (log.base.index > 0) return yield* needsState(deps, damage);
-  yield* forget(store, damaged);
+  const genesisEntry = damage === null ? null : storedGenesisEntry(deps);
+  if (genesisEntry !== null && !canReplayFromStart(deps.machine, genesisEntry))
+    return yield* needsState(deps, damage);
   return { type: 'log' };
 }
 
@@ -166,12 +175,7 @@ function foreignClusterError(
   return new SmaltiError('STORAGE_FOREIGN', text, { details: { found: cluster } });
 }
 
-/** Deletes damaged checkpoints, so that they cannot justify compaction. They are recomputed when their marker entries are replayed. */
-function* forget(store: SnapshotStore, damaged: readonly Manifest[]): Steps<void> {
-  for (const { anchor } of damaged) yield* call<void>((done) => store.drop(anchor, done));
-}
-
-/** Handles a compacted log for which no agreed checkpoint is readable. */
+/** Handles a log that cannot be replayed from its first entry, and for which no agreed checkpoint is readable. */
 function* needsState(deps: RestoreDeps, damage: SmaltiError | null): Steps<Restored> {
   const manifests = [...deps.store.manifests()].reverse();
   const newest = manifests.find(({ agreed }) => agreed);
@@ -185,7 +189,11 @@ function* needsState(deps: RestoreDeps, damage: SmaltiError | null): Steps<Resto
   const strange = foreignClusterError(deps.log, anchorOf(newest), genesisEntry);
   if (strange !== null) throw strange;
   if (isOnlyMember(deps.self, deps.log)) {
-    const text = `the log starts after ${showCursor(deps.log.base)}, no checkpoint of the earlier entries is readable, and the group has no other member that could supply one: restore a backup (${damage?.message ?? 'the checkpoints are too old'})`;
+    const gap =
+      deps.log.base.index > 0
+        ? `the log starts after ${showCursor(deps.log.base)}, no checkpoint of the earlier entries`
+        : 'no checkpoint of a supported state machine version';
+    const text = `${gap} is readable, and the group has no other member that could supply one: restore a backup (${damage?.message ?? 'the checkpoints are too old'})`;
     throw new SmaltiError('STORAGE_CORRUPT', text, { cause: damage });
   }
   const text = `no checkpoint is readable from which to replay the log, which starts after ${showCursor(deps.log.base)}`;

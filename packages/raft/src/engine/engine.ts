@@ -50,7 +50,7 @@ import { type Core, diskIsStalled, type EngineOptions, newCore, note, type Recov
 import { quorumValue } from './state/quorum.ts';
 import type { Fresh } from './state/substates.ts';
 import { prune, takeAnchor } from './sync-session/anchors.ts';
-import { beginRepair, install, mayInstall } from './sync-session/install.ts';
+import { beginRepair, endRepair, install, mayInstall } from './sync-session/install.ts';
 import { appendCommitted, commitInSession, finishSession } from './sync-session/session-requests.ts';
 import { dueLead } from './time/calendar.ts';
 import { clockJumped, groupTime, isAgreed, knowsTime } from './time/group-time.ts';
@@ -294,6 +294,9 @@ export class Engine {
       }
       case 'repair':
         this.#answer(beginRepair(core, input.anchor));
+        return;
+      case 'end-repair':
+        endRepair(core, input.cancels);
         return;
       case 'anchor':
         takeAnchor(core, input.anchor);

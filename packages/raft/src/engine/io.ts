@@ -72,6 +72,8 @@ export type Input =
     }
   /** The state is damaged or has diverged, so a repair session must install a checkpoint. `session-answer` replies in the same step. */
   | { readonly type: 'repair'; readonly anchor: Anchor }
+  /** The session need not install a checkpoint any more. With `cancels` it ends, unless it also fetches missing entries. */
+  | { readonly type: 'end-repair'; readonly cancels: boolean }
   /** The newest agreed checkpoint that is completely stored on this node. */
   | { readonly type: 'anchor'; readonly anchor: Anchor }
   /** Allows compaction up to `through`, but never beyond the commit index or the newest agreed checkpoint. */
@@ -204,6 +206,8 @@ export type SessionEnd =
   | 'elected'
   /** The leader can replicate the missing entries. */
   | 'replication'
+  /** The state was repaired without the session, or another checkpoint is tried. */
+  | 'cancelled'
   /** The disk is full. */
   | 'disk-full';
 

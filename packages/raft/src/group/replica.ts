@@ -196,7 +196,12 @@ export class Replica implements ReplicaComponents {
             applier.at,
             this.driver.groupTime,
           ),
-        repairLocally: (done) => this.installer?.repairLocally(done) === true,
+      },
+      repair: {
+        repairLocally: (done) => this.installer?.repairLocally(done),
+        isBusy: () => this.installer?.isBusy === true,
+        hasPeers: () => group.bonds.byId.length > 0,
+        sync: () => group.sync?.status() ?? null,
       },
       safeToPrune: () => group.sync?.safeToPrune() ?? null,
       quarantine: (why) => group.endings.quarantine(why),

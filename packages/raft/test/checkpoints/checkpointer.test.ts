@@ -56,15 +56,14 @@ describe('the checkpoints of a group', () => {
     expect(node.prunedTo.length > 0).toBe(!logLasts);
   });
 
-  it('are not recomputed by a node that applies their marker again', async () => {
+  it('are recomputed, and stay agreed, on a node whose start has passed over them', async () => {
     const world = await grown();
     await world.sim.runFor(2_000);
     const node = world.at(1);
     const kept = node.store.manifests();
     node.begin({ everyEntries: 10 });
     node.advance(world.markers()[0]);
-    expect([node.captures, node.alive]).toEqual([2, 0]);
-    expect(node.checkpointer.status().open).toEqual({ marker: kept[0]?.anchor, own: kept[0]?.root });
+    expect([node.captures, node.alive]).toEqual([2, 1]);
     await world.sim.runFor(2_000);
     expect(node.store.manifests()).toEqual(kept);
   });

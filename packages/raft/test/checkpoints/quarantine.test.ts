@@ -17,9 +17,14 @@ function setup(span: number, refusals: (string | null)[] = []) {
       applied: () => cursor(0, 0),
       wake: () => {},
     },
-    repairLocally: () => false,
+    repair: {
+      repairLocally: (done) => done(true),
+      isBusy: () => false,
+      hasPeers: () => true,
+      sync: () => null,
+    },
     driver: { repair: () => refusals.shift() ?? null, step: () => {} },
-    skipsInLog: { newestAgreed: null },
+    ownAnchors: () => [],
     unsaved: { isEmpty: true, isFailing: false },
     enter: (why) => {
       if (why !== null) entered.push(why.at);

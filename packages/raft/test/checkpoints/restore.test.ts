@@ -291,11 +291,11 @@ describe('a restart', () => {
     world.damage(1);
     expect(world.restore()).toMatchObject({ loaded: { anchor: { at: { index: 302 } } } });
     expect(world.notes).toEqual([expect.stringContaining('is damaged')]);
-    // The checkpoint no longer counts as complete.
-    expect(world.store.list.map(({ anchor }) => anchor.index)).toEqual([302]);
+    // The checkpoint stays, because a peer may need its other chunks.
+    expect(world.store.list.map(({ anchor }) => anchor.index)).toEqual([302, 603]);
     world.damage(0);
     expect(world.restore()).toEqual({ type: 'log' });
-    expect(world.store.list).toEqual([]);
+    expect(world.store.list).toHaveLength(2);
   });
 
   it('with a compacted log and no state fails if no other member could supply one', async () => {
@@ -374,7 +374,7 @@ describe('a restart', () => {
       store.put = (_, done) => world.ports.scheduler.nextTurn(() => done(new SmaltiError(code, 'no')));
       if (code === 'STORAGE_FULL') expect(world.restore()).toEqual({ type: 'log' });
       else expect(() => world.restore()).toThrow(expect.objectContaining({ code }));
-      expect(store.list).toHaveLength(code === 'STORAGE_FULL' ? 0 : 2);
+      expect(store.list).toHaveLength(2);
     }
   });
 

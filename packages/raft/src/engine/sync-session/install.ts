@@ -6,7 +6,7 @@ import { type Core, note } from '../state/core.ts';
 import { noteTime } from '../time/group-time.ts';
 import { noteLastStamp } from '../time/time-jumps.ts';
 import { sessionWithEpoch } from './session-requests.ts';
-import { addAnchor } from './session-state.ts';
+import { addAnchor, endSession } from './session-state.ts';
 
 /*
  * Installs checkpoints, which replace the log up to their marker entry. This file decides whether an install is allowed, and updates the
@@ -68,7 +68,8 @@ export function beginRepair(core: Core, anchor: Anchor): string | null {
   const { log } = core;
   const { at } = anchor;
   if (core.role === 'leader') return 'this node is the leader, and must transfer leadership first';
-  const busy = refuseNow(core);
+  // On a full disk, the store may need a fetched chunk before it can collect garbage.
+  const busy = core.disk.full ? null : refuseNow(core);
   if (busy !== null) return busy;
   const there = log.termAt(at.index);
   if (at.index <= core.commit && there !== at.term)
@@ -100,4 +101,12 @@ export function beginRepair(core: Core, anchor: Anchor): string | null {
   };
   core.effects.push({ type: 'session-opened', epoch, position: at, ceiling, entries: [] });
   return null;
+}
+
+/** Ends a repair without a reset of the log. */
+export function endRepair(core: Core, cancels: boolean): void {
+  const { session } = core;
+  if (session === null) return;
+  session.repairs = false;
+  if (cancels && !session.lacks) endSession(core, 'cancelled');
 }

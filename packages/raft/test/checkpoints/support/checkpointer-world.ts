@@ -140,6 +140,12 @@ export class CheckpointerNode {
         if (!this.writes) throw new Error('it is not what this node writes');
         return this.#capture(marker, entry);
       },
+      repair: {
+        repairLocally: (done) => done(true),
+        isBusy: () => false,
+        hasPeers: () => true,
+        sync: () => null,
+      },
       safeToPrune: () => this.safe,
       quarantine: (why) => {
         this.quarantined = why?.at ?? null;
