@@ -18,6 +18,8 @@ const SITUATIONS = [
   'rotten chunk of a view',
   'failed read of a view',
   'local repair',
+  'all nodes damaged',
+  'oldestVersion raised',
   ...PAGING_POINTS.map((point) => `paged crash ${point}`),
 ];
 /** A few seeds reach these only by luck, which any change of the product's timing can end. */

@@ -38,6 +38,7 @@ import { partition } from './partition.ts';
 import { pause } from './pause.ts';
 import { refusedWrite } from './refused-write.ts';
 import { removedFile } from './removed-file.ts';
+import { damageEverywhere, droppedVersion } from './repairs.ts';
 import { reset } from './reset.ts';
 import { resetInFrame } from './reset-in-frame.ts';
 import { returningLeader } from './returning-leader.ts';
@@ -152,6 +153,8 @@ const SPECIAL_FAULTS: readonly Fault[] = [
   otherStrategies,
   slowLeader,
   ...PAGING_FAULTS,
+  damageEverywhere,
+  droppedVersion,
 ];
 
 export function faultOf(name: string): Fault {

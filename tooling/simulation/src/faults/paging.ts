@@ -3,7 +3,7 @@ import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
 import { bitsOfChunk, rot } from './rotten-chunk.ts';
 
 /** A chunk of a running node's view rots, either just before it is read, or at a place where it may stay unnoticed for a while. */
-const rottenView: Fault = {
+export const rottenView: Fault = {
   name: 'rotten chunk of a view',
   draw: (random, nodes) => ({
     target: drawTarget(random, nodes),
@@ -34,9 +34,8 @@ const failedViewRead: Fault = {
   name: 'failed read of a view',
   draw: (random, nodes) => ({ target: drawTarget(random, nodes), times: random.pick([1, 2, 2, 2, 4]) }),
   inject: (world, params) => {
-    const { paged, live, id } = targetOf(world, params);
+    const { paged, live } = targetOf(world, params);
     if (live === null || paged === null) return null;
-    if (world.settings.nodes > 1 && !world.budget.loseChunks(id)) return null;
     paged.failReads(Number(params.times));
     return () => {
       paged.beforeRead = null;

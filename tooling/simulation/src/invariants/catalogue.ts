@@ -12,6 +12,7 @@ import { commitsOwnTerm } from './commits-own-term.ts';
 import { committedIsDurable } from './committed-is-durable.ts';
 import { committedOnce } from './committed-once.ts';
 import { cutOnProof } from './cut-on-proof.ts';
+import { droppedOnceReplaced } from './dropped-once-replaced.ts';
 import { effectOnce } from './effect-once.ts';
 import { electedByAMajority } from './elected-by-a-majority.ts';
 import { followersMakeProgress } from './followers-make-progress.ts';
@@ -81,6 +82,7 @@ export const INVARIANTS: readonly WatchMaker[] = [
   agreedByAMajority,
   agreedCheckpointsAreWhole,
   prunedBehindCheckpoints,
+  droppedOnceReplaced,
   leasesHold,
   resetsKeepWhatFollows,
   weakReads,

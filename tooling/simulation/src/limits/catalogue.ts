@@ -161,7 +161,6 @@ export const LIMITS: Limits = {
     { name: 'LEASE_MS', values: [8_000, 30_000] },
     { name: 'MAX_ROOTS', values: [1, 2] },
   ],
-  'snapshot-sync/whole-chunks': [{ name: 'MAX_BATCH_CHUNKS', values: [1, 4] }],
 
   'storage-chunks/collector': [
     { name: 'MAX_ROWS_PER_TURN', values: [1, 32] },
@@ -190,7 +189,6 @@ export const LIMITS: Limits = {
   'storage-wal/frame-reader': [{ name: 'MAX_GAP', values: [0, 512] }],
 
   // Listed last, so that the values sampled for the other limits are unaffected.
-  'snapshot-sync/name-set': [{ name: 'FIRST_SLOTS', values: [2, 32] }],
   'snapshot-sync/peer-leases': [{ name: 'MAX_REMEMBERED', values: [1, 2] }],
   'raft/limited-warnings': [{ name: 'MAX_KEYS', values: [1, 16] }],
 };

@@ -98,14 +98,19 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'core/stored-tree',
     'raft/pager',
     'raft/election:MAX_INSTALL_PAUSE_MS',
-    'raft/quarantine:BUSY_MS',
-    'raft/quarantine:MAX_LOCAL_PAUSE_MS',
+  ],
+  'paces or bounds a repair, and shows only in faults that outlast a run': [
+    'raft/damage-repair',
+    'raft/quarantine:MAX_TRANSFERS',
+    'raft/checkpointer:MAX_KEPT_CHECKPOINTS',
+    'raft/kept-checkpoints:KEPT_CHECKPOINTS',
+    'storage-chunks/collector:MAX_RETRY_MS',
+    'storage-chunks/rescans',
   ],
   'a limit that is promised to sync strategies, and that they stay within': [
     'raft/bounds',
     'raft/session-state',
     'snapshot-sync/missing-chunks:MAX_PUT_BYTES',
-    'snapshot-sync/whole-chunks:MAX_SCAN_MS',
     // This limit is lower than the maximum number of members. A sync session that gets no slot is given no lease.
     'snapshot-sync/peer-leases:MAX_LEASES',
     'sync-kit/async-session',

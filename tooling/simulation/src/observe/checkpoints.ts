@@ -108,6 +108,12 @@ export class Checkpoints {
     return this.of(node).findLast(({ agreed }) => agreed) ?? null;
   }
 
+  /** Returns the state machine version of a node's newest agreed checkpoint, or 1. */
+  versionOf(node: string): number {
+    const newest = this.newestAgreed(node);
+    return (newest && this.headers.get(newest.root)?.machine.version) ?? 1;
+  }
+
   /** Records that a store was opened. */
   opened(node: string, manifests: readonly Manifest[]): void {
     this.#of.set(node, [...manifests]);

@@ -4,7 +4,9 @@ import { flippedState } from '../faults/flipped-state.ts';
 import { fullDisk } from '../faults/full-disk.ts';
 import { isolation } from '../faults/isolation.ts';
 import { kill } from '../faults/kill.ts';
-import { PAGING_FAULTS } from '../faults/paging.ts';
+import { PAGING_FAULTS, rottenView } from '../faults/paging.ts';
+import { damageEverywhere, droppedVersion } from '../faults/repairs.ts';
+import { rottenChunk } from '../faults/rotten-chunk.ts';
 import { idsOf, type Settings } from '../world/settings.ts';
 import { draw, drawCheckpoints, drawOften, type Plan } from './plan.ts';
 
@@ -33,6 +35,11 @@ const SOLE_VOTER_FAULTS: ReadonlySet<string> = new Set([
   'failed read of a view',
   'crash while paging',
 ]);
+
+/** These faults would use up the budget for damage before a fault of repairs gets its turn. */
+const DAMAGING_FAULTS: ReadonlySet<string> = new Set(
+  [rottenView, rottenChunk, flippedState].map(({ name }) => name),
+);
 
 /** In this format, many inner nodes end because their ninth child does not fit, and it would if its entry were a byte shorter. */
 const OVERFLOWING_FORMAT = { version: 1, minBytes: 256, targetBytes: 315, maxBytes: 316 };
@@ -77,11 +84,17 @@ export function drawPaged(seed: string, lengthMs = 15_000): Plan {
   );
   // With all the ordinary faults, the nodes would seldom live long enough to page.
   const share = random.pick([0, 0.3, 1]);
-  const faults = [...plan.faults.filter(() => random.chance(share)), ...added]
+  const ordinary = plan.faults.filter(() => random.chance(share));
+  const repairFault = isSole ? null : random.pick([null, null, damageEverywhere, droppedVersion]);
+  if (repairFault !== null)
+    added.push(...drawOften(random, repairFault, 1, { ...run, lengthMs: lengthMs / 3 }));
+  const upgrades = repairFault === droppedVersion ? { upgrades: { atOnce: false } } : {};
+  const faults = [...ordinary, ...added]
     .filter(({ fault }) => !isSole || SOLE_VOTER_FAULTS.has(fault))
+    .filter(({ fault }) => repairFault === null || !DAMAGING_FAULTS.has(fault))
     .sort((a, b) => a.at - b.at);
   const workloads = [...new Set([...plan.workloads, 'weak reads', 'refusals'])].filter(
     (name) => !UNFIT_WORKLOADS.has(name) && name !== 'quiet group' && !(isSole && name === 'members'),
   );
-  return { settings, workloads, faults, lengthMs };
+  return { settings: { ...settings, ...upgrades }, workloads, faults, lengthMs };
 }

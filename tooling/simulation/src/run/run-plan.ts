@@ -274,14 +274,9 @@ class Run {
         this.#world.truth.violate('no machine fails', `${member.id}: ${status.trouble}`);
       this.#world.truth.stands(member.id, status, this.#world.soundness, member.readiness?.ready ?? null);
       const { checkpoints, id } = member;
-      const forgotten = member.paged?.forgotten;
-      if (checkpoints !== null)
-        this.#world.truth.looked(id, (chunk) => checkpoints.has(chunk) || forgotten?.has(chunk) === true);
-      // A single failed read must not need a restart.
-      const needsRestart = forgotten?.size && status.trouble?.includes('in case the read error has passed');
-      // These steps come last, because they may restart the node.
+      if (checkpoints !== null) this.#world.truth.looked(id, (chunk) => checkpoints.has(chunk));
+      // This step comes last, because it may restart the node.
       if (status.trouble?.includes('not counted')) this.#world.rejoinIfRemoved(member);
-      else if (needsRestart) this.#world.restart(member);
     }
     sim.schedule(POLL_INTERVAL_MS, 'look', () => this.#look());
   }
@@ -373,7 +368,6 @@ class Run {
     for (const { id, live, checkpoints, paged } of this.#expected) {
       if (live === null) continue;
       const read: SettledNode['read'] = (chunk, done) => {
-        if (paged?.forgotten.has(chunk)) return;
         open += 1;
         checkpoints?.get(chunk, (_, bytes) => {
           open -= 1;

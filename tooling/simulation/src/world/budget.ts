@@ -58,17 +58,23 @@ export class Budget {
    * have intact ones.
    */
   rot(node: string): boolean {
-    if (!this.loseChunks(node)) return false;
-    this.#truth.checkpoints.rotten.add(node);
+    const { key } = this.#truth.mirror(node);
+    if (key === null || !this.#fits(key, [], this.#rotten)) return false;
+    this.#countRotten(node);
     return true;
   }
 
-  /** Like {@link rot}, but switches off no check, because the data stays intact. */
-  loseChunks(node: string): boolean {
-    const { key } = this.#truth.mirror(node);
-    if (key === null || !this.#fits(key, [], this.#rotten)) return false;
-    this.#rotten.add(key);
+  /** Like {@link rot} for all these nodes, if no checkpoint is corrupt yet. The caller must corrupt different chunks on each. */
+  rotAll(nodes: readonly string[]): boolean {
+    if (this.#rotten.size > 0 || this.#spent.size > 0 || this.#changed.length > 0) return false;
+    for (const node of nodes) this.#countRotten(node);
     return true;
+  }
+
+  #countRotten(node: string): void {
+    const { key } = this.#truth.mirror(node);
+    if (key !== null) this.#rotten.add(key);
+    this.#truth.checkpoints.rotten.add(node);
   }
 
   /** Returns true if the node's state may be corrupted. Most other nodes must have correct states. */

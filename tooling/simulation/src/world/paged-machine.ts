@@ -150,6 +150,7 @@ export class PagedKv implements SnapshotStateMachine<KvCommand, string, KvResult
   readonly results = KV_CODECS.results;
   readonly queries = KV_CODECS.queries;
   readonly version: number;
+  readonly oldestVersion: number;
   readonly #inner = PAGED_KV();
   readonly #listeners: Omit<MachineListeners, 'fails'>;
   readonly #weakness: Weakness | null;
@@ -171,10 +172,12 @@ export class PagedKv implements SnapshotStateMachine<KvCommand, string, KvResult
     weakness: Weakness | null,
     version: number,
     hooks: PagedHooks,
+    oldestVersion = 1,
   ) {
     this.#listeners = listeners;
     this.#weakness = weakness;
     this.version = version;
+    this.oldestVersion = oldestVersion;
     this.#hooks = hooks;
   }
 

@@ -13,7 +13,7 @@ const STUCK_PAUSE_FACTOR = 4;
 /** The share of processes whose machine needs full passes, and the share of views that a machine declines. */
 const FULL_PASS_SHARE = 1 / 3;
 const DECLINED_SHARE = 1 / 8;
-/** The store forgets a chunk after this many failed reads in a row. */
+/** A view's read fails after this many failed reads of the disk in a row. */
 const READ_ATTEMPTS = 2;
 
 /** Observes one process of a node that runs with `paging`, and injects the faults that must hit one of its reads. */
@@ -32,8 +32,8 @@ export class PagedProcess implements PagedHooks {
    * because the repair sets the applied index back.
    */
   beforeRepair: GroupStatus | null = null;
-  /** The intact chunks that the store has forgotten because of {@link failReads}, until a repair has brought them back. */
-  readonly forgotten = new Set<ChunkName>();
+  /** The intact chunks whose read has failed because of {@link failReads}, until the next repair. */
+  readonly #unread = new Set<ChunkName>();
   readonly #world: World;
   readonly #member: Member;
   readonly #alive: () => boolean;
@@ -90,7 +90,7 @@ export class PagedProcess implements PagedHooks {
   failReads(times: number): void {
     this.beforeRead = (chunk) => {
       this.#member.sim.disk.fail({ kind: 'read', times: Math.min(times, READ_ATTEMPTS) });
-      if (times >= READ_ATTEMPTS) this.forgotten.add(chunk);
+      if (times >= READ_ATTEMPTS) this.#unread.add(chunk);
       if (times > READ_ATTEMPTS) this.failReads(times - READ_ATTEMPTS);
     };
   }
@@ -150,7 +150,7 @@ export class PagedProcess implements PagedHooks {
       this.#world.starting -= 1;
       this.beforeRepair = null;
     });
-    const isInjected = [...this.forgotten].some((chunk) => message.includes(chunk));
+    const isInjected = [...this.#unread].some((chunk) => message.includes(chunk));
     if (!isInjected && !truth.checkpoints.rotten.has(id) && !truth.mirror(id).damaged)
       this.#violate('a view keeps its chunks', `has a sound disk, but reports: ${message}`);
   }
@@ -159,8 +159,8 @@ export class PagedProcess implements PagedHooks {
   restored(): void {
     if (!this.#isDamaged) return;
     this.#isDamaged = false;
-    for (const chunk of this.forgotten) if (this.store.has(chunk)) this.forgotten.delete(chunk);
-    const isFetched = this.#world.truth.checkpoints.isInstalling(this.#member.id);
+    this.#unread.clear();
+    const isFetched = this.#member.group?.status().sync?.session?.progress?.phase === 'installing';
     this.#world.count(isFetched ? 'repair from peers' : 'local repair');
     // The replay is too short for the clients' reads to hit it often. The machine checks at which index it is queried.
     this.#world.sim.schedule(1, 'read during a replay', () =>
@@ -181,9 +181,6 @@ export class PagedProcess implements PagedHooks {
         this.#pendingPuts += 1;
         store.put(chunks, (error) => {
           this.#pendingPuts -= 1;
-          // A replay writes a chunk again only after the local repair has ended.
-          if (error === null && !this.#isDamaged)
-            for (const chunk of chunks.keys()) this.forgotten.delete(chunk);
           if (point !== null) this.#reach(point);
           if (this.#alive()) done(error);
         });

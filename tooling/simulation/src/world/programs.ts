@@ -116,6 +116,7 @@ export class Programs {
   readonly #tell: (what: string) => void;
   readonly #started = new Set<string>();
   readonly #old = new Set<string>();
+  readonly #dropsOldVersion = new Set<string>();
   /** True once the new state machine version has been active on any node. */
   raised = false;
   /** The id of the newest poison command. */
@@ -146,6 +147,12 @@ export class Programs {
     this.#tell(`${id} is given the ${isOld ? 'old' : 'new'} program`);
   }
 
+  /** From its next start, the node's program supports no version below that of its newest checkpoint. */
+  dropOldVersion(id: string): void {
+    this.#dropsOldVersion.add(id);
+    this.#tell(`${id} is given a program without version 1`);
+  }
+
   /** Returns true if the node is downgraded. A downgraded node must report the version mismatch, and is allowed to stop. */
   isOld(id: string): boolean {
     return this.#old.has(id);
@@ -164,6 +171,7 @@ export class Programs {
     founder: boolean,
     { applied, restored, fails }: MachineListeners,
     paged: PagedHooks | null = null,
+    storedVersion = 1,
   ): KvMachine | PagedKv {
     const able = this.#able.get(id);
     const weakness = able === undefined ? null : { able, fails };
@@ -171,7 +179,8 @@ export class Programs {
     this.#started.add(id);
     if (this.#hasPaging) {
       const version = this.#upgrades !== undefined && isNew ? 2 : 1;
-      return new PagedKv({ applied, restored }, weakness, version, paged ?? UNPAGED);
+      const oldestVersion = this.#dropsOldVersion.has(id) ? storedVersion : 1;
+      return new PagedKv({ applied, restored }, weakness, version, paged ?? UNPAGED, oldestVersion);
     }
     // Every third node reads its whole state for each checkpoint. This compares the other nodes' incrementally computed root hashes with
     // hashes that are computed from scratch.

@@ -318,11 +318,12 @@ export class World {
         this.traps.installing(id, 'after the state');
       },
     };
-    const machine = this.programs.begin(id, member.founder, listeners, paged);
-    this.truth.programs.set(id, 'version' in machine ? machine.version : 1);
     const kept =
       checkpoints &&
       observedSnapshots(paged?.store ?? checkpoints, id, this.truth, this.traps, current, ports.clock);
+    const storedVersion = this.truth.checkpoints.versionOf(id);
+    const machine = this.programs.begin(id, member.founder, listeners, paged, storedVersion);
+    this.truth.programs.set(id, 'version' in machine ? machine.version : 1);
     const liar = this.liars.get(id) ?? new Liar();
     this.liars.set(id, liar);
     liar.heard = (message, sender) => {

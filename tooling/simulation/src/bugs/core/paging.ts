@@ -61,6 +61,28 @@ export const PAGING: readonly Bug[] = [
       marks: { 'damage-is-no-failure': 'false' },
     },
   }),
+  ...bySeeds(/^an agreed checkpoint is dropped only for a newer one:/, {
+    'repair-drops-damaged-checkpoint': {
+      what: 'A local repair deletes a damaged checkpoint, whose other chunks the peers may need',
+      file: 'packages/raft/src/checkpoints/local-repair.ts',
+      find: '    if (lost.length > 0) continue;',
+      replace: '    if (lost.length > 0) { store.drop(at, () => {}); continue; }',
+    },
+  }),
+  ...bySeeds(/^agreed checkpoints are complete:/, {
+    'read-error-loses-chunk': {
+      what: 'The store forgets a chunk after an I/O error',
+      marks: { 'read-error-is-no-damage': 'true' },
+    },
+  }),
+  ...bySeeds(/^a node stops for a reason: .* STORAGE_VERSION/, {
+    'fallback-to-dropped-version': {
+      what: 'A start with a damaged checkpoint falls back to one of a dropped machine version',
+      file: 'packages/raft/src/checkpoints/restore.ts',
+      find: '      if (damage !== null && isUnsupported(error)) break;',
+      replace: '',
+    },
+  }),
   ...foundBy('tooling/integration-tests/test/paging/paged-nodes.test.ts', /from before the gap in the log/, {
     'repair-behind-the-log': {
       what: 'A repair takes a checkpoint that the log does not continue',
