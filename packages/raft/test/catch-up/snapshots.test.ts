@@ -324,6 +324,17 @@ describe('an install', () => {
 });
 
 describe('chunks', () => {
+  it.each([true, false])('that are read keep a session alive only if they differ: %s', async (differ) => {
+    const all = await setup();
+    const isOpen = () => all.sync.count('session 1 close') === 0;
+    all.store.get = (_, done) => done(null, new Uint8Array(1));
+    for (let i = 0; i < 60 && isOpen(); i++) {
+      all.cx.snapshots?.get(String(differ ? i : 1).padStart(64, '0') as never, () => {});
+      await all.world.run(500);
+    }
+    expect(isOpen()).toBe(differ);
+  });
+
   it('reset the stall timer indefinitely if they are new and durable, but not if they already existed', async () => {
     for (const fresh of [true, false]) {
       const all = await setup();
