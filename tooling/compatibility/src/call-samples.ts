@@ -198,3 +198,45 @@ export const VERSION_5_CALLS: readonly object[] = [
   { op: 'runschedule', name: 'a', id: '', random: 'abcd' },
   { op: 'storedschedules', name: 'a', from: '', count: 9 },
 ];
+
+/** The fields that release 0.5.0 added to a node's frames. */
+export const VERSION_6_FRAMES: readonly object[] = [
+  {
+    replies: [{ id: 1, message: hex('0c'), origin: 14, number: 15 }],
+    applied: 10,
+    time: 1.5,
+    online: true,
+    caughtUp: [],
+  },
+];
+
+const BATCH = { name: 'a', run: 0 };
+const LINKED_PUT = {
+  ...{
+    op: 'putlinked',
+    name: 'a',
+    delay: 0,
+    terms: TERMS,
+    extras: EXTRAS,
+    dedupUntil: 'finished',
+    dedupMs: null,
+  },
+  ...{ keys: [], dedupKeys: [], payloads: ['7'], at: null, replaces: false, trace: '', random: 'abcd' },
+  ...{ batch: null, after: null, runsAnyway: false, startWithin: null, startBy: null },
+};
+
+/** The commands that machine version 6 adds to the state. Then `a` also names a batch with a member and a held job. */
+export const VERSION_6_SETUP: readonly object[] = [
+  { ...LINKED_PUT, batch: BATCH, startWithin: 60_000 },
+  { ...LINKED_PUT, after: BATCH, runsAnyway: true, startBy: 2e12 },
+];
+
+/** Calls of machine version 6 that random arguments hardly make succeed. */
+export const VERSION_6_CALLS: readonly object[] = [
+  ...VERSION_6_SETUP,
+  { op: 'getbatch', batch: BATCH, after: '', count: 9 },
+  { op: 'listbatches', before: null, count: 9 },
+  { op: 'cancelbatch', batch: BATCH, before: null, running: true },
+  { op: 'pauseschedule', name: 'a', id: 'a', paused: true },
+  { op: 'expirenew', key: 'list', size: 3, at: 2e12 },
+];

@@ -2,6 +2,7 @@ import { ErrorReply, type Reply, RespClient } from '@smalti/integration-tests/pr
 import type { Stored } from '../released/0.2.0/library/stored.ts';
 import type { Stored as ClientStored } from '../released/0.3.0/library/stored.ts';
 import type { Stored as Version5Stored } from '../released/0.4.0/library/stored.ts';
+import type { Stored as Version6Stored } from '../released/0.5.0/library/stored.ts';
 
 /** The value at a key. Keys and values are latin1, with one character per byte. */
 export interface Item {
@@ -36,6 +37,8 @@ export interface StoredFacts {
   readonly scripts?: readonly string[];
   /** The same for what machine version 5 added. */
   readonly version5?: { readonly checkpoint: Version5Stored; readonly log: Version5Stored };
+  /** The same for what machine version 6 added. */
+  readonly version6?: { readonly checkpoint: Version6Stored; readonly log: Version6Stored };
   /** A calendar time between two entries of the archived log, and the content at that time. */
   readonly point?: { readonly time: number; readonly content: Content };
 }

@@ -13,9 +13,12 @@ import {
   VERSION_5_CALLS,
   VERSION_5_FRAMES,
   VERSION_5_SETUP,
+  VERSION_6_CALLS,
+  VERSION_6_FRAMES,
+  VERSION_6_SETUP,
 } from './call-samples.ts';
 import { bytesOf, hexOf, type KeptMessage, withBytes } from './keep-messages.ts';
-import { hasClient, hasVersion5, keepJson, type Release } from './released.ts';
+import { addedUpTo, hasClient, keepJson, type Release } from './released.ts';
 
 /** A command or query, in hex. */
 export interface KeptCall {
@@ -91,7 +94,8 @@ export async function keepCalls(release: Release, source: string): Promise<void>
   const setup = SETUP.map((command) => encode(command).logged);
   const taken = resultOf(keyspace, setup.slice(0, -1), encode(SETUP.at(-1) ?? {}), version);
   setup.push(...endJobs(keyspace.takenIn(taken).jobs).map((command) => encode(command).logged));
-  if (hasVersion5(release)) setup.push(...VERSION_5_SETUP.map((command) => encode(command).logged));
+  const laterSetup = addedUpTo(release, { '0.4.0': VERSION_5_SETUP, '0.5.0': VERSION_6_SETUP }).flat();
+  setup.push(...laterSetup.map((command) => encode(command).logged));
   const keep = (given: object): KeptCall => {
     const call = encode(given);
     return { ...call, result: hexOf(kvResults.encode(resultOf(keyspace, setup, call, version))) };
@@ -118,17 +122,21 @@ export async function keepCalls(release: Release, source: string): Promise<void>
   });
 
   const proto = readFileSync(join(source, 'packages', 'client', 'proto', 'client.proto'), 'utf8');
-  const nodeFrames = [...NODE_FRAMES, ...(hasVersion5(release) ? VERSION_5_FRAMES : [])];
+  const nodeFrames = [
+    ...NODE_FRAMES,
+    ...addedUpTo(release, { '0.4.0': VERSION_5_FRAMES, '0.5.0': VERSION_6_FRAMES }).flat(),
+  ];
   const samples = JSON.stringify([{ requests: REQUESTS }, nodeFrames]).toLowerCase();
   for (const [, field = ''] of proto.matchAll(/(\w+) = \d+;/g))
     assert.ok(
       samples.includes(`"${field.replaceAll('_', '')}":`),
       `no sample in call-samples.ts has the field ${field}`,
     );
+  const laterCalls = addedUpTo(release, { '0.4.0': VERSION_5_CALLS, '0.5.0': VERSION_6_CALLS }).flat();
   const kept: KeptCalls = {
     machineVersion: version,
     setup,
-    calls: [...drawn, ...[...CALLS, ...(hasVersion5(release) ? VERSION_5_CALLS : [])].map(keep)],
+    calls: [...drawn, ...[...CALLS, ...laterCalls].map(keep)],
     requests: REQUESTS.map((message) => ({ message, bytes: hexOf(encodeClientFrame([withBytes(message)])) })),
     nodeFrames: nodeFrames.map((message) => ({
       message,

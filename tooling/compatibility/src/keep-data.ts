@@ -15,12 +15,14 @@ import {
 import type { Stored } from '../released/0.2.0/library/stored.ts';
 import type { Stored as ClientStored } from '../released/0.3.0/library/stored.ts';
 import type { Stored as Version5Stored } from '../released/0.4.0/library/stored.ts';
+import type { Stored as Version6Stored } from '../released/0.5.0/library/stored.ts';
 import { ALL_BYTES, asClient, call, readContent, type StoredFacts } from './content.ts';
-import { LIBRARY_0_2, LIBRARY_0_3, LIBRARY_0_4, LibraryProcess } from './library-process.ts';
+import { LIBRARY_0_2, LIBRARY_0_3, LIBRARY_0_4, LIBRARY_0_5, LibraryProcess } from './library-process.ts';
 import {
   hasClient,
   hasLibrary,
   hasVersion5,
+  hasVersion6,
   keptFile,
   pack,
   type Release,
@@ -32,6 +34,8 @@ const YEARS_MS = 100 * 365 * 86_400_000;
 /** A TTL that outlasts the recording of the test data, but has expired by the time the tests open the data. */
 const SOON_MS = 10 * 60_000;
 const GUARD_TTL_MS = 10_000;
+/** Long timeouts prevent an election on a busy machine, after which the first node could lead again and take a checkpoint. */
+const TIMING = { heartbeatMs: 100, electionMinMs: 3_000, electionMaxMs: 4_000, diskStallMs: 10_000 };
 /** A checkpoint every few hundred commands, with maximal log compaction. */
 const CHECKPOINTS = { everyBytes: 16_384, keepBytes: 0 };
 /**
@@ -44,7 +48,7 @@ const POINT_MARGIN_MS = 1_000;
 /** This script runs long enough to be slow, so it is split over several entries. It also puts a message into the log. */
 const SLOW_SCRIPT = `
 local sum = 0
-for i = 1, 2e7 do sum = sum + 1 end
+for i = 1, 1e7 do sum = sum + 1 end
 redis.call('PUBLISH', KEYS[1], 'counted')
 return redis.call('SET', KEYS[1], sum)`;
 
@@ -59,6 +63,7 @@ export async function keepData(release: Release): Promise<void> {
     env: () => clock.env,
     joining: true,
     checkpoints: CHECKPOINTS,
+    timing: TIMING,
     flags: ['--policy', 'none'],
   });
   try {
@@ -108,7 +113,7 @@ async function makeData(
   // Both nodes join after the log was compacted, so they start from a checkpoint.
   await until('its log was compacted', async () => (await first.status()).log.first > 1);
   // The second node leads after the backup, and must not take another checkpoint.
-  writeFileSync(cluster.config, JSON.stringify({ checkpoints: { keepBytes: 0 } }));
+  writeFileSync(cluster.config, JSON.stringify({ timing: TIMING, checkpoints: { keepBytes: 0 } }));
   // Only the leader archives the log, so from 0.4.0 on every node has the archive.
   const more = hasVersion5(release) ? archiving : [];
   launchHidden(cluster, second, '--join', first.listen, ...more);
@@ -152,6 +157,17 @@ async function makeData(
     await asClient(first, (client) => call(client, 'EVAL', SLOW_SCRIPT, '1', `${prefix}:split`));
     return await writer.call('store', prefix);
   };
+
+  /** Writes what machine version 6 added. */
+  const storeVersion6 = async (prefix: string): Promise<Version6Stored | null> => {
+    if (!hasVersion6(release)) return null;
+    await asClient(first, async (client) => {
+      await call(client, 'HSET', `${prefix}:fields`, 'expiring', '1', 'lasting', '2');
+      await call(client, 'HPEXPIRE', `${prefix}:fields`, String(YEARS_MS), 'FIELDS', '1', 'expiring');
+    });
+    await using writer = await LibraryProcess.connect(LIBRARY_0_5.on(release, scratch), cluster);
+    return await writer.call('store', prefix);
+  };
   const scripts: string[] = [];
   /** Caches a script, and runs a transaction that depends on a guard. The guard outlives the transaction by ten seconds. */
   const guardAndScript = async (client: RespClient): Promise<void> => {
@@ -163,6 +179,7 @@ async function makeData(
   const checkpoint = await storeThroughLibrary('checkpoint');
   const clientCheckpoint = await storeThroughClient('checkpoint');
   const version5Checkpoint = await storeVersion5('checkpoint');
+  const version6Checkpoint = await storeVersion6('checkpoint');
   const guardedAt = performance.now();
   if (hasClient(release)) await asClient(first, guardAndScript);
   const backup = join(folder, 'state.backup');
@@ -192,6 +209,7 @@ async function makeData(
   await operator.does('promote', 'n3');
   await setClocks(0, second);
   const version5Log = await storeVersion5('log');
+  const version6Log = await storeVersion6('log');
   const point = hasVersion5(release) ? await markPoint(second) : null;
   const log = await storeThroughLibrary('log');
   const clientLog = await storeThroughClient('log');
@@ -227,6 +245,8 @@ async function makeData(
     ...(version5Checkpoint &&
       version5Log &&
       point && { version5: { checkpoint: version5Checkpoint, log: version5Log }, point }),
+    ...(version6Checkpoint &&
+      version6Log && { version6: { checkpoint: version6Checkpoint, log: version6Log } }),
   };
   writeFileSync(join(folder, 'facts.json'), JSON.stringify(facts));
 }

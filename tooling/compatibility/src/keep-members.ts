@@ -2,8 +2,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Stored } from '../released/0.3.0/library/stored.ts';
-import { LIBRARY_0_3, LibraryProcess } from './library-process.ts';
-import { hasClient, keptFile, pack, type Release } from './released.ts';
+import { LIBRARY_0_3, LIBRARY_0_5, LibraryProcess } from './library-process.ts';
+import { hasClient, hasVersion6, keptFile, pack, type Release } from './released.ts';
 
 /** What was stored in each member's checkpoint, and in its log after the checkpoint. */
 export interface MemberFacts {
@@ -12,7 +12,7 @@ export interface MemberFacts {
   readonly sqlite: readonly Stored[];
 }
 
-/** Archives the data directories of two sole members: `bank` runs a defined machine, and `sqlite` keeps its log in SQLite. */
+/** Archives the data directories of sole members: `bank` runs a defined machine, `sqlite` keeps its log in SQLite, and `paged` uses paging. */
 export async function keepMembers(release: Release): Promise<void> {
   if (!hasClient(release)) return;
   const scratch = mkdtempSync(join(tmpdir(), 'smalti-members-'));
@@ -34,6 +34,11 @@ export async function keepMembers(release: Release): Promise<void> {
     sqlite: [stored, await sqlite.call('store', 'log')],
   };
   await Promise.all([bank.kill(), sqlite.kill()]);
+  if (hasVersion6(release)) {
+    await using paged = new LibraryProcess(LIBRARY_0_5.on(release, scratch));
+    await paged.call('storeDocuments', join(folder, 'paged'));
+    await paged.kill();
+  }
   writeFileSync(join(folder, 'facts.json'), JSON.stringify(facts));
   pack(folder, keptFile(release, 'members.tar.gz'));
   rmSync(scratch, { recursive: true });

@@ -6,11 +6,12 @@ import {
   COMPRESSION_MESSAGES,
   GROUP_MESSAGES,
   HANDSHAKES,
+  LATER_FIELDS,
   PLAIN_SYNC_TEXT,
   PROTOCOL_2_MESSAGES,
   PROTOCOL_3_MESSAGES,
 } from './message-samples.ts';
-import { hasVersion5, isAtLeast, keepJson, type Release } from './released.ts';
+import { addedUpTo, hasVersion5, isAtLeast, keepJson, type Release } from './released.ts';
 
 /** A message, and the release's encoding of it in hex. */
 export interface KeptMessage {
@@ -58,7 +59,9 @@ export async function keepMessages(release: Release, source: string): Promise<vo
       protocol2: keep(PROTOCOL_2_MESSAGES, (message) => encodeMessage(CLUSTER, message)),
     }),
     ...(isAtLeast(release, '0.3.0') && {
-      protocol3: keep(PROTOCOL_3_MESSAGES, (message) => encodeMessage(CLUSTER, message)),
+      protocol3: keep([...PROTOCOL_3_MESSAGES, ...addedUpTo(release, LATER_FIELDS).flat()], (message) =>
+        encodeMessage(CLUSTER, message),
+      ),
     }),
     ...(hasVersion5(release) && {
       compression: keep(

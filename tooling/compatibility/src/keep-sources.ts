@@ -35,7 +35,7 @@ function copySources(source: string, folder: string): void {
   }
   const guides = join(folder, 'guides');
   mkdirSync(guides);
-  for (const document of globSync('{docs,packages/*}/*.md', { cwd: source }).sort()) {
+  for (const document of globSync(['docs/**/*.md', 'packages/*/*.md'], { cwd: source }).sort()) {
     const name = document
       .replace(/^packages\/|^docs\/|\.md$/g, '')
       .replaceAll('/', '-')

@@ -7,6 +7,9 @@ import { isAtLeast, keptFile, keptJson, type Release, unpack } from './released.
 /** The group's admin token. */
 export const TOKEN = 'token-of-the-operator';
 
+/** The data is opened this long after it was written. Its lead of group time is gone by then. */
+export const DATA_AGE_MS = 3_600_000;
+
 const MIB = 1024 * 1024;
 
 /** How long a start may take on a busy machine, in milliseconds. */
@@ -82,8 +85,8 @@ function configurationOf(release: Release, directory: string): object {
  * Starts `program` on the release's archived data directories, with a configuration that uses every setting. Waits until all nodes are
  * ready.
  */
-export async function startKeptGroup(release: Release, program: string): Promise<Cluster> {
-  const cluster = await Cluster.plan({ env: () => ({ SMALTI_TOKEN: TOKEN }) });
+export async function startKeptGroup(release: Release, program: string, env = {}): Promise<Cluster> {
+  const cluster = await Cluster.plan({ env: () => ({ ...env, SMALTI_TOKEN: TOKEN }) });
   try {
     unpack(keptFile(release, 'data.tar.gz'), cluster.directory);
     writeFileSync(cluster.config, JSON.stringify(configurationOf(release, cluster.directory)));

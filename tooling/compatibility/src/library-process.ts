@@ -5,6 +5,7 @@ import { type Cluster, freePort } from '@smalti/integration-tests/processes';
 import type { Api as Api2 } from '../released/0.2.0/library/member.ts';
 import type { Api as Api3 } from '../released/0.3.0/library/member.ts';
 import type { Api as Api4 } from '../released/0.4.0/library/member.ts';
+import type { Api as Api5 } from '../released/0.5.0/library/member.ts';
 import { findRelease, keptFile, RELEASES, type Release, releasedPackage } from './released.ts';
 
 type Functions = Readonly<Record<string, (...args: never[]) => unknown>>;
@@ -35,6 +36,7 @@ function libraryOf<Api extends Functions>(version: string) {
 export const LIBRARY_0_2 = libraryOf<Api2>('0.2.0');
 export const LIBRARY_0_3 = libraryOf<Api3>('0.3.0');
 export const LIBRARY_0_4 = libraryOf<Api4>('0.4.0');
+export const LIBRARY_0_5 = libraryOf<Api5>('0.5.0');
 
 interface Reply {
   readonly id: number;
@@ -85,7 +87,7 @@ export class LibraryProcess<Api extends Functions = Api2> implements AsyncDispos
   }
 
   /** Starts a process that connects to the running servers of a cluster as a client. */
-  static async connect<Api extends Api3 | Api4>(
+  static async connect<Api extends Api3 | Api4 | Api5>(
     program: Program<Api>,
     cluster: Cluster,
   ): Promise<LibraryProcess<Api>> {

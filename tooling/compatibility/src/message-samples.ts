@@ -208,5 +208,21 @@ export const COMPRESSION_MESSAGES: readonly object[] = [
   { type: 'sync-receipt', id: 0xffff_ffff },
 ];
 
+/** The optional fields that later releases added to the messages of protocol 3, by release. */
+export const LATER_FIELDS: Readonly<Record<string, readonly object[]>> = {
+  '0.5.0': [
+    {
+      type: 'topic-batch',
+      number: 6,
+      counts: [],
+      complete: false,
+      messages: [{ topic: 'news:today', payload: hex('1011'), origin: 7, number: 8 }],
+      lost: [],
+      lostAll: false,
+    },
+    { type: 'checkpoint-report', cut: null, format: 1, machine: 6, wanted: 801, failed: null, gaveUp: 800 },
+  ],
+};
+
 /** The content of the recorded compressed messages. */
 export const PLAIN_SYNC_TEXT = Array.from({ length: 300 }, (_, i) => `entry ${i}`).join();

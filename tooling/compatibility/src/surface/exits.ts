@@ -37,6 +37,12 @@ drain-queue checkpoint:digests --json --http NODE
 delete-queue checkpoint:jobs --json --http NODE
 verify DIRECTORY/archive --to 1
 `,
+  '0.5.0': `
+batches --json --http NODE
+batches log:open --json --http NODE
+pause-schedule ada --queue log:digests --json --http NODE
+resume-schedule ada --queue log:digests --json --http NODE
+`,
 };
 
 export async function seeExits(

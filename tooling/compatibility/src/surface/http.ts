@@ -75,6 +75,12 @@ POST /admin/jobs/cancel?queue=checkpoint:exports&state=running
 POST /admin/queues/drain?queue=checkpoint:exports
 POST /admin/queues/delete?queue=checkpoint:exports
 `,
+  '0.5.0': `
+GET /batches
+GET /batches?batch=log:open
+POST /admin/stored-schedules/pause?queue=log:invoices&schedule=running
+POST /admin/stored-schedules/resume?queue=log:invoices&schedule=running
+`,
 };
 
 /** The headers that programs rely on. */

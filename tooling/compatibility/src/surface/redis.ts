@@ -291,6 +291,14 @@ MULTI|CLIENT NOSUCHSUBCOMMAND|EXEC
 EVAL return{struct.unpack('Lc0',struct.pack('Lc0',2,'ab'))} 0
 ? SENTINEL MASTERS
 `,
+  '0.5.0': `
+FLUSHALL SYNC
+HSET h f 1 g 2|HEXPIRE h 100 FIELDS 2 f absent|HPEXPIRE h 100000 NX FIELDS 1 f|HPERSIST h FIELDS 2 f g
+HTTL h FIELDS 2 f absent|HPTTL h FIELDS 1 f|HEXPIRETIME h FIELDS 1 f|HPEXPIRETIME h FIELDS 1 f
+HEXPIREAT h 1 FIELDS 1 f|HPEXPIREAT h 1 FIELDS 1 g|EXISTS h
+? WAITAOF 1 0 0
+SENTINEL SLAVES mymaster
+`,
 };
 
 /** Collects a node's replies to Redis commands. */

@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { THOROUGH } from '@smalti/config/thorough';
@@ -19,19 +19,27 @@ import type { Stored } from '../../released/0.2.0/library/stored.ts';
 import { asClient, call, type Item, readContent, type StoredFacts } from '../../src/content.ts';
 import { expectContent } from '../../src/expect-content.ts';
 import type { MemberFacts } from '../../src/keep-members.ts';
-import { factsOf, startKeptGroup, WAIT_TIMEOUT_MS } from '../../src/kept-group.ts';
-import { LIBRARY_0_2, LIBRARY_0_3, LIBRARY_0_4, LibraryProcess } from '../../src/library-process.ts';
+import { DATA_AGE_MS, factsOf, startKeptGroup, WAIT_TIMEOUT_MS } from '../../src/kept-group.ts';
+import {
+  LIBRARY_0_2,
+  LIBRARY_0_3,
+  LIBRARY_0_4,
+  LIBRARY_0_5,
+  LibraryProcess,
+} from '../../src/library-process.ts';
 import { told } from '../../src/log-content.ts';
 import {
   hasClient,
   hasLibrary,
   hasVersion5,
+  hasVersion6,
   isAtLeast,
   keptFile,
   keptJson,
   RELEASES,
   type Release,
   SAMPLED_RELEASES,
+  scratchFolder,
   unpack,
 } from '../../src/released.ts';
 import { shiftedBy } from '../../src/shifted-clock.ts';
@@ -39,7 +47,6 @@ import { goneFrom } from '../../src/surface/form.ts';
 import { seeSurface } from '../../src/surface/see.ts';
 import { deliberateChanges } from '../deliberate-changes.ts';
 
-const HOUR_MS = 3_600_000;
 const realNow = Date.now;
 
 function resetClocks(): void {
@@ -54,7 +61,7 @@ function resetClocks(): void {
 function travelTo(release: Release): StoredFacts {
   resetClocks();
   const facts = factsOf(release);
-  const offsetMs = facts.at + HOUR_MS - realNow();
+  const offsetMs = facts.at + DATA_AGE_MS - realNow();
   Date.now = () => realNow() + offsetMs;
   vi.stubEnv('NODE_OPTIONS', `${process.env.NODE_OPTIONS ?? ''} ${shiftedBy(String(offsetMs))}`);
   return facts;
@@ -105,6 +112,23 @@ async function checkVersion5(
   return resumed;
 }
 
+/** Checks what machine version 6 added, through today's client. */
+async function checkVersion6(
+  cluster: Cluster,
+  { version6 }: StoredFacts,
+  places: readonly Place[],
+): Promise<void> {
+  if (version6 === undefined) return;
+  await using reader = await LibraryProcess.connect(LIBRARY_0_5.today, cluster);
+  for (const place of places) {
+    await reader.call('check', version6[place]);
+    const ttls = await asClient(cluster.node('n1'), (redis) =>
+      call(redis, 'HPTTL', `${place}:fields`, 'FIELDS', '2', 'expiring', 'lasting'),
+    );
+    expect(ttls).toEqual([expect.toSatisfy((ms) => ms > 0), -1]);
+  }
+}
+
 /** Restores a backup file or an archive of the unpacked data into the cluster's only node, and starts that node. */
 async function restore(cluster: Cluster, name: string, ...flags: string[]): Promise<ClusterNode> {
   const [node] = cluster.nodes as [ClusterNode];
@@ -150,6 +174,14 @@ describe.each(SAMPLED_RELEASES)('a group in the data directories of $version', (
     async () => {
       // A node knows only the changes after its checkpoint.
       expect(await checkVersion5(cluster, facts, ['checkpoint', 'log'])).toEqual(['lagged', 'exact']);
+    },
+  );
+
+  it.runIf(hasVersion6(release))(
+    'has the state of machine version 6, from the checkpoint and from the log',
+    async () => {
+      expect(Object.keys(facts.version6 ?? {})).toHaveLength(2);
+      await checkVersion6(cluster, facts, ['checkpoint', 'log']);
     },
   );
 
@@ -225,6 +257,7 @@ it.runIf(THOROUGH).each(BACKUPS)(
       checkThroughLibrary(cluster, [facts.library.checkpoint]),
       checkThroughClient(cluster, facts, ['checkpoint']),
       checkVersion5(cluster, facts, ['checkpoint']),
+      checkVersion6(cluster, facts, ['checkpoint']),
     ]);
   },
 );
@@ -245,6 +278,7 @@ describe.runIf(THOROUGH).each(RELEASES.filter(hasVersion5))('the archived log of
     expectContent(await readContent(await restore(cluster, 'archive')), facts.stored, facts.at);
     const [resumed] = await Promise.all([
       checkVersion5(cluster, facts, ['checkpoint', 'log']),
+      checkVersion6(cluster, facts, ['checkpoint', 'log']),
       checkThroughLibrary(cluster, Object.values(facts.library ?? {})),
       checkThroughClient(cluster, facts, ['checkpoint', 'log']),
     ]);
@@ -268,6 +302,19 @@ it.runIf(THOROUGH).each(RELEASES.filter(hasClient))(
     await member.call('close');
     await member.call('open', { data: join(folder, 'sqlite') }, 'sqlite');
     await Promise.all(facts.sqlite.map((stored) => member.call('check', stored)));
+  },
+);
+
+it.each(SAMPLED_RELEASES.filter(hasVersion6))(
+  'a paged member of $version with an indexed pack has its data',
+  async (release) => {
+    travelTo(release);
+    using scratch = scratchFolder();
+    unpack(keptFile(release, 'members.tar.gz'), scratch.path);
+    const data = join(scratch.path, 'paged');
+    expect(readdirSync(join(data, 'checkpoints'))).toContain('index-0000000001');
+    await using member = new LibraryProcess(LIBRARY_0_5.today);
+    for (const paging of [true, false]) await member.call('checkDocuments', data, paging);
   },
 );
 
