@@ -10,6 +10,7 @@ import type { ArchivedCheckpoint } from './layout.ts';
 
 const SEGMENT_NAME =
   /^(\d{16})-(\d{16})-(\d{1,16})-(\d{1,16})-(\d{1,16})-([0-9a-f]{16})-([0-9a-f]{16})-([0-9a-f]{8})(?:-c(\d{1,16})_([0-9a-f]{16}))?(-skip)?$/;
+const CLUSTER_FOLDER = /^log\/([0-9a-f]{32})\//;
 const RECORD_NAME = /^\d{16}-[0-9a-f]{16}$/;
 
 /** Consecutive committed entries in an archive, as the key of their object describes them. */
@@ -83,6 +84,12 @@ export async function listSegments(
     if (first <= last) segments.push({ ...place, agreed, hasSkip: skip !== undefined, bytes, isCold });
   }
   return segments.sort((a, b) => a.first - b.first);
+}
+
+/** Lists the clusters that have objects under `log/`. */
+export async function listLoggedClusters(client: ArchiveClient, signal: AbortSignal): Promise<ClusterId[]> {
+  const objects = await client.list('log/', signal);
+  return [...new Set(objects.flatMap(({ key }) => CLUSTER_FOLDER.exec(key)?.[1] ?? []))] as ClusterId[];
 }
 
 /** Lists the keys of a cluster's history records, in ascending order. */

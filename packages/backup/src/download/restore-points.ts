@@ -1,7 +1,15 @@
 import { type ClusterId, type Entry, EntryKind, SmaltiError } from '@smalti/core';
 import { type ArchiveClient, forEachConcurrently } from '../archive/archive-client.ts';
 import { type ArchivedCheckpoint, listCheckpoints, totalBytes } from '../archive/layout.ts';
-import { checkpointsOn, endsOf, type Path, type Segment, shortName } from '../archive/log-layout.ts';
+import {
+  checkpointsOn,
+  endsOf,
+  listLoggedClusters,
+  listSegments,
+  type Path,
+  type Segment,
+  shortName,
+} from '../archive/log-layout.ts';
 import { readManifestObject } from '../archive/objects.ts';
 import { readSegment } from '../archive/segment.ts';
 import {
@@ -55,6 +63,8 @@ export class ArchivedHistory {
   /** The names of the states that no other history has, in ascending order. */
   readonly #exclusive: readonly string[];
   readonly #leads: ReadonlyMap<string, number>;
+  /** The last segments of the cluster's paths that belong to no history with a checkpoint. */
+  #orphans: readonly Segment[] = [];
 
   private constructor(client: ArchiveClient, listing: ClusterListing, claims: Claim[], others: Claim[]) {
     const states = claims.flatMap(({ states }) => states).sort(byIndex);
@@ -87,9 +97,35 @@ export class ArchivedHistory {
       if (!groups.some((group) => group.includes(first))) groups.push(historyOf(first, claims));
     }
     const othersOf = (group: Claim[]): Claim[] => groups.filter((each) => each !== group).flat();
-    return groups
+    const histories = groups
       .map((group) => new ArchivedHistory(client, listing, group, othersOf(group)))
       .filter(({ checkpoints }) => checkpoints.length > 0);
+    const known = new Set(histories.flatMap((each) => each.#paths));
+    const orphans = listing.paths.filter((path) => !known.has(path)).map((path) => endsOf(path).tip);
+    for (const each of histories) each.#orphans = orphans;
+    return histories;
+  }
+
+  /**
+   * Returns the newest archived entry that is later than `end`, and whose history has no checkpoint. Returns null if there is none.
+   * @param scope with `archive`, the logs of clusters without a checkpoint count too.
+   * @throws SmaltiError `ARCHIVE_FAILED`.
+   */
+  async newerLogWithoutCheckpoint(
+    scope: 'cluster' | 'archive',
+    signal: AbortSignal,
+  ): Promise<(LogPoint & { readonly cluster: ClusterId }) | null> {
+    const client = this.#client;
+    const logs = [this.#orphans];
+    if (scope === 'archive') {
+      const restorable = new Set((await listCheckpoints(client, signal)).map(({ cluster }) => cluster));
+      for (const cluster of await listLoggedClusters(client, signal))
+        if (!restorable.has(cluster)) logs.push(await listSegments(client, cluster, signal));
+    }
+    // Indexes do not compare across histories: a cluster that was rolled back has newer entries at lower ones.
+    const ends = logs.flat().map((each) => ({ ...endOf(each), cluster: each.cluster }));
+    const newest = ends.sort((a, b) => a.time - b.time).at(-1);
+    return newest !== undefined && newest.time > this.end.time ? newest : null;
   }
 
   /** Returns true if `name` selects this history. A name stays valid while the cluster goes on writing. */

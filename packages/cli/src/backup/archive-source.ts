@@ -50,7 +50,7 @@ export class ArchiveSource {
   ) {
     this.#warn = warn;
     this.location = client.location;
-    this.checkpoints = checkpoints.filter(({ cluster }) => cluster === (source.cluster ?? cluster));
+    this.checkpoints = checkpoints;
     this.#client = client;
     this.#source = source;
   }
@@ -85,8 +85,8 @@ export class ArchiveSource {
       throw new SmaltiError('STORAGE_ACCESS', message);
     }
     const cluster = source.cluster ?? (await defaultCluster(client, source, checkpoints, warn));
-    const opened = new ArchiveSource(client, { ...source, cluster }, checkpoints, warn);
-    if (opened.checkpoints.length > 0) return opened;
+    const selected = checkpoints.filter((each) => each.cluster === (cluster ?? each.cluster));
+    if (selected.length > 0) return new ArchiveSource(client, source, selected, warn);
     throw new UsageError(
       source.cluster === undefined ? 'the configured cluster' : '--cluster',
       cluster,
@@ -123,15 +123,7 @@ export class ArchiveSource {
    */
   async read<T>(use: (state: ArchivedState) => Promise<T>): Promise<T> {
     const { history, point, checkpoints } = await this.#select();
-    if (!this.#selectsCheckpoint() && this.#source.to === undefined && history.end.index > point.index) {
-      const gap = `the archive has entries up to ${showPoint(history.end)}, but they cannot be restored, because entries after ${point.index} are missing`;
-      if (history.hasLostSegmentAfter(point.index))
-        throw new SmaltiError(
-          'STORAGE_CORRUPT',
-          `${this.location}: ${gap}; --to ${point.index} selects the state before them`,
-        );
-      this.#warn(gap);
-    }
+    if (!this.#selectsCheckpoint() && this.#source.to === undefined) await this.#checkNewest(history, point);
     try {
       return await use(await this.#open(history, point, checkpoints));
     } catch (error) {
@@ -151,6 +143,30 @@ export class ArchiveSource {
         },
       );
     }
+  }
+
+  /** Warns of archived entries that are newer than the newest state that can be restored. @throws SmaltiError `STORAGE_CORRUPT`. */
+  async #checkNewest(history: ArchivedHistory, point: RestorePoint): Promise<void> {
+    if (history.end.index > point.index) {
+      const gap = `the archive has entries up to ${showPoint(history.end)}, but they cannot be restored, because entries after ${point.index} are missing`;
+      if (history.hasLostSegmentAfter(point.index))
+        throw new SmaltiError(
+          'STORAGE_CORRUPT',
+          `${this.location}: ${gap}; --to ${point.index} selects the state before them`,
+        );
+      this.#warn(gap);
+    }
+    const scope = this.#source.cluster === undefined ? 'archive' : 'cluster';
+    const newer = await history.newerLogWithoutCheckpoint(scope, signal);
+    if (newer === null) return;
+    const owner =
+      newer.cluster === point.checkpoint.cluster
+        ? 'another history of this cluster'
+        : `cluster ${newer.cluster}`;
+    this.#warn(
+      `the archive has a newer log, up to ${showPoint(newer)}, but it cannot be restored, because it belongs to ${owner}, which has no checkpoint. ` +
+        `The selected history ends at ${showPoint(history.end)}, and may have been abandoned. If a data directory with the newer log is left, use smalti recover`,
+    );
   }
 
   /** If the checkpoint cannot be opened, another manifest of it, or an older checkpoint with a longer log, gives the same state. */

@@ -196,3 +196,44 @@ describe('the checkpoint that a command reads from an archive', () => {
     await expect(verify()).rejects.toThrow(/has no checkpoints/);
   });
 });
+
+describe('a log that no checkpoint leads to', () => {
+  const CHECKPOINT_TIME = 1_700_000_000_000;
+  const OTHER_CLUSTER = 'd4'.repeat(16);
+
+  /** Archives a checkpoint at index 20, and the key of a segment that follows a checkpoint at `after`, which was never uploaded. */
+  async function archive(cluster: string, after: number, laterMs: number): Promise<void> {
+    await upload(20);
+    const indexes = [after + 1, after + 3].map((index) => String(index).padStart(16, '0'));
+    const [time, parent, id] = [CHECKPOINT_TIME + laterMs, 'a'.repeat(16), 'b'.repeat(16)];
+    const name = [...indexes, time, time, 0, parent, id, '0'.repeat(8), `c${after}_${parent}`].join('-');
+    await client.put(`log/${cluster}/segments-1/${name}`, Uint8Array.of(1), signal);
+  }
+
+  async function warningsOf(flags: Partial<VerifySettings> = {}): Promise<string[]> {
+    warnings.length = 0;
+    expect(await verify(flags)).toMatchObject({ index: 20 });
+    return warnings;
+  }
+
+  it.each([
+    ['after a rollback', OLD_CLUSTER, 10, /newer log, up to \S+ \(index 13\).*another history/],
+    ['behind a gap', OLD_CLUSTER, 30, /entries up to \S+ \(index 33\), but they cannot be restored/],
+    ['in another cluster', OTHER_CLUSTER, 20, /newer log, up to \S+ \(index 23\).*cluster d4d4/],
+  ])('gives a warning %s, unless a state is selected', async (_, cluster, after, warning) => {
+    await archive(cluster, after, 60_000);
+    expect(await warningsOf()).toEqual([expect.stringMatching(warning)]);
+    expect(await warningsOf({ at: 20 })).toEqual([]);
+    expect(await warningsOf({ to: { index: 20 } })).toEqual([]);
+    expect(await warningsOf({ cluster: OLD_CLUSTER })).toHaveLength(cluster === OLD_CLUSTER ? 1 : 0);
+  });
+
+  it.each([
+    ['the same history', OLD_CLUSTER, 10],
+    ['an abandoned history', OLD_CLUSTER, 30],
+    ['another cluster', OTHER_CLUSTER, 30],
+  ])('gives no warning if it is older, and belongs to %s', async (_, cluster, after) => {
+    await archive(cluster, after, -60_000);
+    expect(await warningsOf()).toEqual([]);
+  });
+});
