@@ -1,5 +1,5 @@
 import { readdir, readFile, rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { join, resolve as resolvePath } from 'node:path';
 import { type Disk, type DiskError, type LogStore, SmaltiError, type SnapshotStore } from '@smalti/core';
 import { IDENTITY_FILE } from '@smalti/core/steps';
 import { findHolder, LOCK_FILE_PREFIX, openDisk } from '@smalti/platform-node';
@@ -14,9 +14,11 @@ import type {
 } from '../plugins/kinds.ts';
 import type { NodePlugins } from '../plugins/node-plugins.ts';
 import { makeDirectory } from './create.ts';
+import { FileWatch, type WatchPorts } from './file-watch.ts';
 import { isNodeFile, NODE_FILES, NODE_FOLDERS, NODE_LOCK, PLUGIN_FILES } from './layout.ts';
 import { CopyFailed, StoreCopy } from './store-copy.ts';
 import { readStoreRecord, type StoreRecord, writeStoreRecord } from './store-record.ts';
+import { WatchedDisk, watchPluginFiles, withholdWrites } from './watched-stores.ts';
 
 /**
  * For each kind of store: the built-in store, the start of its `identity` file, the name of `StoreContext.file`, and the names in
@@ -80,6 +82,7 @@ export class DirectoryStores {
   readonly #copy: StoreCopy;
   /** True once the directory's lock is held. `openLog` can run more than once, because it is retried if the disk was full. */
   #isLocked = false;
+  #watch: FileWatch | null = null;
   readonly #releases: (() => Promise<void>)[] = [];
 
   constructor(data: string, plugins: NodePlugins, access?: ReadOnlyAccess) {
@@ -87,6 +90,12 @@ export class DirectoryStores {
     this.#plugins = plugins;
     this.#access = access;
     this.#copy = new StoreCopy(data, access?.wasRead);
+  }
+
+  /** Returns a watch over the files of the stores that are opened afterwards. Close it before those stores. */
+  watchFiles(ports: WatchPorts): FileWatch {
+    this.#watch ??= new FileWatch(ports);
+    return this.#watch;
   }
 
   /**
@@ -110,7 +119,7 @@ export class DirectoryStores {
     const place = await this.#placeOf('logStore', directory, platform, isBuiltIn, isCopied);
     const context = { ...place, node, accept, progress, ...(isBuiltIn ? { options: wal } : {}) };
     const store = await this.#open<LogStoreContext, LogStore>('logStore', factory, context, recorded);
-    return await closedOnError(store, async () => {
+    await closedOnError(store, async () => {
       // If the lock is already held at this point, the log store has taken it.
       if (!isBuiltIn && !isCopied && this.#access?.readOnly !== 'shared') await this.#holdLock(place.disk);
       if (recorded?.durable && recorded.incarnation !== store.identity.incarnation)
@@ -122,6 +131,9 @@ export class DirectoryStores {
         await rm(join(this.#data, NODE_FOLDERS.checkpoints), { recursive: true, force: true });
       await record('logStore', directory, store, store.identity);
     });
+    if (this.#watch !== null && store.durable) withholdWrites(store, this.#watch);
+    await this.#watchPlugin('logStore', directory, store);
+    return store;
   }
 
   /** @throws SmaltiError `STORAGE_*`, `PLUGIN_MISMATCH`. */
@@ -142,8 +154,10 @@ export class DirectoryStores {
       !(await isKeptElsewhere('checkpointStore', directory));
     const place = await this.#placeOf('checkpointStore', directory, platform, isBuiltIn, isCopied);
     const store = await this.#open('checkpointStore', factory, { ...place, owner }, recorded);
-    if (this.#access !== undefined || recorded !== null) return store;
-    return await closedOnError(store, () => record('checkpointStore', directory, store, owner));
+    if (this.#access === undefined && recorded === null)
+      await closedOnError(store, () => record('checkpointStore', directory, store, owner));
+    await this.#watchPlugin('checkpointStore', directory, store);
+    return store;
   }
 
   /** Replaces the paths of a plugin's temporary copy in a message with those in the data directory. */
@@ -153,8 +167,18 @@ export class DirectoryStores {
 
   /** Releases the directory, and removes its copy. Call it after the stores have closed. */
   async release(): Promise<void> {
+    this.#watch?.close();
     for (const release of this.#releases.splice(0)) await release();
     await this.#copy.remove();
+  }
+
+  async #watchPlugin(
+    kind: StoreKind,
+    directory: string,
+    { descriptor: { name }, durable }: Store,
+  ): Promise<void> {
+    if (this.#watch === null || name === STORES[kind].builtIn || !durable) return;
+    await watchPluginFiles(this.#watch, resolvePath(directory), name, await filesOf(kind, directory));
   }
 
   async #recordOf(kind: StoreKind, directory: string, isBuiltIn: boolean): Promise<StoreRecord | null> {
@@ -173,7 +197,8 @@ export class DirectoryStores {
   ): Promise<StoreContext> {
     const { file, omitted } = STORES[kind];
     if (this.#access === undefined || isBuiltIn) {
-      const disk = await openDisk(directory, this.#access);
+      const opened = await openDisk(directory, this.#access);
+      const disk = this.#watch === null ? opened : new WatchedDisk(opened, this.#watch);
       return { ...platform, directory, disk, file: join(directory, file) };
     }
     // Only `disk` can be made read-only, and a plugin may use `directory` or `file` instead.
@@ -300,13 +325,9 @@ async function filesOf(kind: StoreKind, directory: string): Promise<string[]> {
   return names.filter((name) => name.startsWith(STORES[kind].file));
 }
 
-async function closedOnError<Opened extends Store>(
-  store: Opened,
-  work: () => Promise<void>,
-): Promise<Opened> {
+async function closedOnError(store: Store, work: () => Promise<void>): Promise<void> {
   try {
     await work();
-    return store;
   } catch (error) {
     await close(store);
     throw error;

@@ -29,7 +29,7 @@ export function nodeReport(
     ledMs: events.ledMs(leader),
     online: service.online,
     stall: status.stall ?? null,
-    trouble: nodeTrouble(status, service.memory) ?? backupTrouble(service),
+    trouble: service.fileLoss ?? nodeTrouble(status, service.memory) ?? backupTrouble(service),
     committed: committed.index,
     applied: applied.index,
     log,

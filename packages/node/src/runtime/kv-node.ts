@@ -18,6 +18,7 @@ import { makeDirectory } from '../data-directory/create.ts';
 import { DirectoryStores } from '../data-directory/directory-stores.ts';
 import { type RetryWhileFull, retryWhileFull } from '../data-directory/disk-full-retry.ts';
 import { DivergedStates } from '../data-directory/diverged-states.ts';
+import type { FileWatch } from '../data-directory/file-watch.ts';
 import { gatewayOf } from '../gateway/gateway.ts';
 import { type CallsTo, TypedCalls } from '../gateway/typed-calls.ts';
 import { type AnyGroup, type GroupOf, isKeyspace } from '../machine/node-machine.ts';
@@ -120,6 +121,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   readonly #readiness = new Readiness();
   readonly #shutdown = new Shutdown(this, this.#readiness, (maxMs) => this.#servers?.drain(maxMs));
   readonly #directory: NodeDirectory;
+  #fileWatch: FileWatch | null = null;
   #servers: NodeServers | null = null;
   #transport: NodeTransport | null = null;
 
@@ -148,7 +150,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   }
 
   get online(): boolean {
-    return this.#readiness.online;
+    return this.#readiness.online && this.fileLoss === null;
   }
 
   get onlineMs(): number {
@@ -172,6 +174,10 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     return this.#directory.diskMeter?.use ?? null;
   }
 
+  get fileLoss(): string | null {
+    return this.#fileWatch?.loss ?? null;
+  }
+
   get awaitedPeers(): string | null {
     // An ephemeral node that replaces another one but cannot reach its peers must not report ready, or a rollout would go on to stop the
     // nodes that hold the data.
@@ -182,7 +188,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
 
   /** The reason why the node is not online, as far as it is known. */
   get waitsFor(): string {
-    return whyWaiting(this.group?.status() ?? null);
+    return this.fileLoss ?? whyWaiting(this.group?.status() ?? null);
   }
 
   /**
@@ -307,6 +313,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     this.#transport = transport;
     const stores = new DirectoryStores(settings.data, this.plugins);
     closers.push(() => stores.release());
+    if (settings.data !== '') this.#fileWatch = stores.watchFiles(platform);
     closers.push(() => transport.close());
     events.listening?.();
     const withSpace: RetryWhileFull = (work) => retryWhileFull(work, platform, signal);
@@ -318,7 +325,12 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     // The audit log closes after the node, whose shutdown settles the admin operations in flight.
     closers.push(async () => await this.audit?.close());
     closers.push(async () => await saver?.close());
-    closers.push(() => node.close());
+    closers.push(async () => {
+      const closed = node.close();
+      // The stores wait for the calls that the watch holds back. After a loss they cannot close cleanly, and that loss is logged already.
+      this.#fileWatch?.close();
+      await (this.fileLoss === null ? closed : closed.catch(() => {}));
+    });
     // A group closes its checkpoint store and its machine. Without a group, they close here, while the directory is still locked.
     closers.push(async () => {
       if (this.group !== null) return;
@@ -364,6 +376,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
         ...(preparer === null ? {} : { preparer }),
       }),
     );
+    this.#fileWatch?.start();
     this.#serveGroup(group, checkpoints, platform, events);
   }
 

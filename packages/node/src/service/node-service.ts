@@ -76,6 +76,8 @@ export interface NodeService<Machine = AnyStateMachine> {
   readonly memory?: KvMemory | null;
   /** Null or absent if the node has no directory, or has not measured it yet. */
   readonly disk?: DiskUse | null;
+  /** Describes the files that the data directory has lost while the node was running. Null or absent if it has lost none. */
+  readonly fileLoss?: string | null;
   /** The shortest election timeout, if it is not the default. A longer one allows larger commands. */
   readonly electionMinMs?: number | undefined;
   /** The keyspace notification flags, used unless the group has stored its own. Default: none. */

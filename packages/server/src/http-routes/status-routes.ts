@@ -30,6 +30,8 @@ export function statusRoutes(service: NodeService): Hono<HttpEnv> {
     if (service.group === null) throw notReady();
     const why = service.awaitedPeers;
     if (why) return context.json({ status: 'waiting', why });
+    if (service.fileLoss)
+      throw new HttpError(503, 'NOT_READY', 'this node has lost files of its data directory');
     const { stall, unsafe } = service.group.status();
     const obstacle = whyNotServing(service.online, stall);
     if (obstacle !== null) throw new HttpError(503, 'NOT_READY', `this node ${obstacle}`);
@@ -117,7 +119,8 @@ function statusOf(service: NodeService, digest: Digest | null): NodeFacts & Reco
     exposed: service.exposed ?? null,
     memory: service.memory == null ? null : { ...service.memory.use, full: service.memory.full },
     disk: service.disk ?? null,
-    trouble: nodeTrouble({ ...status, checkpoints }, service.memory) ?? backupTrouble(service),
+    trouble:
+      service.fileLoss ?? nodeTrouble({ ...status, checkpoints }, service.memory) ?? backupTrouble(service),
     tls: service.tls ?? null,
     archive: service.archive?.status ?? null,
     plugins: service.plugins?.status ?? [],

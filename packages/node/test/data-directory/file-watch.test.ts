@@ -1,0 +1,110 @@
+import { cpSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { NO_HARD_STATE, nameOfChunk, silentLogger, toGroupId, toPeerId } from '@smalti/core';
+import { nodeHasher, nodePlatform } from '@smalti/platform-node';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { DirectoryStores } from '../../src/data-directory/directory-stores.ts';
+import { NodePlugins } from '../../src/plugins/node-plugins.ts';
+
+const fakeableStat = vi.fn((path: string) => stat(path, { bigint: true }));
+
+/** Opens the built-in stores with a watch whose timer never fires. */
+async function openStores() {
+  const home = mkdtempSync(join(tmpdir(), 'smalti-watch-'));
+  const [data, group] = [join(home, 'data'), toGroupId('a1'.repeat(32))];
+  const platform = nodePlatform({ logger: silentLogger });
+  const logged = vi.fn();
+  const stores = new DirectoryStores(data, new NodePlugins());
+  const watch = stores.watchFiles({
+    clock: { setTimer: () => ({ cancel() {} }) },
+    logger: { ...silentLogger, error: logged },
+    stat: fakeableStat,
+  });
+  const store = await stores.openLog(platform, { node: toPeerId('n1'), wal: { segmentBytes: 65_536 } });
+  const log = await promisify(store.openGroup)(group);
+  const chunks = await stores.openCheckpoints(platform, { ...store.identity, group });
+  onTestFinished(async () => {
+    fakeableStat.mockReset();
+    watch.close();
+    for (const each of [chunks, log, store]) await new Promise((resolve) => each.close(resolve));
+    rmSync(home, { recursive: true });
+  });
+  watch.start();
+  await watch.check();
+  const chunk = Uint8Array.of(1);
+  return {
+    data,
+    watch,
+    logged,
+    write: () => promisify(log.write)({ hardState: NO_HARD_STATE }),
+    put: () => promisify(chunks.put)(new Map([[nameOfChunk(chunk, nodeHasher), chunk]])),
+  };
+}
+
+const remove = (...path: string[]) => rmSync(join(...path), { recursive: true });
+const firstSegment = (data: string) => readdirSync(data).find((name) => name.startsWith('wal-')) as string;
+
+function replace(path: string): void {
+  renameSync(path, `${path}.old`);
+  cpSync(`${path}.old`, path, { recursive: true });
+}
+
+it.each<[string, (data: string) => void]>([
+  ['the directory is deleted', (data) => remove(data)],
+  ['the directory is replaced by its copy', replace],
+  ['the current segment is deleted', (data) => remove(data, firstSegment(data))],
+  ['the current segment is replaced by its copy', (data) => replace(join(data, firstSegment(data)))],
+  ['the hard state is deleted', (data) => remove(data, 'hard-state')],
+  ['the checkpoint folder is deleted', (data) => remove(data, 'checkpoints')],
+  ['a pack is deleted', (data) => remove(data, 'checkpoints', 'pack-0000000001')],
+])('logs one error, and acknowledges no write, after %s', async (_, fault) => {
+  const { data, watch, logged, write, put } = await openStores();
+  await put();
+  fault(data);
+  await watch.check();
+  await watch.check();
+  expect(logged).toHaveBeenCalledExactlyOnceWith(expect.stringContaining(data), expect.anything());
+  const withheld = vi.spyOn(watch, 'afterLoss');
+  const written = write();
+  await vi.waitFor(() => expect(withheld).toHaveBeenCalled());
+  watch.close();
+  await expect(written).rejects.toMatchObject({ code: 'STORAGE_FAILED' });
+});
+
+it('keeps a store alive that meets the loss first, and resumes when the directory is back', async () => {
+  const { data, watch, write, put } = await openStores();
+  renameSync(data, `${data}.moved`);
+  const stored = put();
+  await vi.waitFor(() => expect(watch.loss).toContain('has lost files'));
+  const written = write();
+  renameSync(`${data}.moved`, data);
+  await watch.check();
+  await Promise.all([stored, written]);
+  expect(watch.loss).toBeNull();
+});
+
+it.each(['EIO', 'EMFILE', 'EACCES'])('neither begins nor ends a loss after %s', async (code) => {
+  const { data, watch } = await openStores();
+  const checkWithError = async () => {
+    fakeableStat.mockRejectedValue(Object.assign(new Error(code), { code }));
+    await watch.check();
+    fakeableStat.mockReset();
+  };
+  await checkWithError();
+  expect(watch.loss).toBeNull();
+  remove(data, 'identity');
+  await watch.check();
+  await checkWithError();
+  expect(watch.loss).toContain('identity was deleted');
+});
+
+it('delays no write while a check hangs', async () => {
+  const { watch, write, put } = await openStores();
+  fakeableStat.mockReturnValue(new Promise(() => {}));
+  void watch.check();
+  await Promise.all([write(), put()]);
+  expect(watch.loss).toBeNull();
+});
