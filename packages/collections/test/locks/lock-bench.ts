@@ -31,6 +31,8 @@ export interface Process {
   wayMs: number;
   /** Commands other than renewals are sent after this many milliseconds, as if they were queued behind a burst of writes. */
   backlogMs: number;
+  /** The timeout of each renewal that the process has sent. */
+  readonly renewalTimeoutsMs: number[];
   /** False while the process does not know group time, as right after its start. */
   knowsTime: boolean;
   readonly warnings: { readonly message: string; readonly fields: LogFields | undefined }[];
@@ -73,6 +75,7 @@ export class LockBench {
       end: new AbortController(),
       wayMs: ONE_WAY_MS,
       backlogMs: 0,
+      renewalTimeoutsMs: [],
       knowsTime: true,
       warnings: [],
     };
@@ -126,6 +129,7 @@ export class LockBench {
           };
           if (process.end.signal.aborted) return fail('GROUP_CLOSED');
           if (signal?.aborted) return fail('ABORTED');
+          if (priorityOf(command) === 'renewal') process.renewalTimeoutsMs.push(timeoutMs);
           const sent = downgrade(command, this.version);
           if (needsVersion(sent) > this.version)
             return reject(
