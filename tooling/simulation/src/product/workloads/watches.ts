@@ -162,18 +162,19 @@ class Watches implements RunningWorkload {
     const [map, other] = [smalti.map<number>(MAP), smalti.map<number>('other')];
     const some = (keys: readonly string[]): string[] => random.shuffle(keys).slice(0, 1 + random.below(4));
     const entries = (keys: readonly string[]) => some(keys).map((key) => [key, ++this.#lastValue] as const);
+    const transact = () =>
+      smalti.transaction((tx) => {
+        for (const each of [other, map, other, map]) tx.on(each).extend(entries(KEYS));
+      });
     const write = random.pick<() => Promise<unknown>>([
       () => map.set(random.pick(KEYS), ++this.#lastValue),
       () => map.extend(entries(KEYS)),
       () => map.extend(entries(EXPIRING_KEYS), { ttlMs: 50 + random.below(800) }),
       () => (random.chance(0.1) ? map.clear() : map.delete(some(KEYS))),
-      () =>
-        smalti.transaction((tx) => {
-          for (const each of [other, map, other, map]) tx.on(each).extend(entries(KEYS));
-        }),
+      transact,
     ]);
     // A transaction's timeout also runs while it waits behind a burst of its own process.
-    return app.succeed(write(), ({ message }, isLate) => isLate && message.startsWith('the transaction'));
+    return app.succeed(write(), (_, isLate) => isLate && write === transact);
   }
 
   /** Reads until `stay` resolves. With the probability `lapses` per event, it stops or pauses, even between two changes of one write. */
