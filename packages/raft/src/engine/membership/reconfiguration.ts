@@ -134,12 +134,12 @@ function risk(core: Core, from: Configuration, target: Configuration): ChangeRef
 function awaitStoringQuorum(core: Core, target: Configuration): ChangeRefusal | null {
   const hasStopped = (key: MemberKey): boolean => {
     const progress = core.peers.get(key);
-    if (progress?.mode !== 'replicate' || progress.match >= core.commit) return false;
+    if (progress === undefined || progress.match >= core.commit) return false;
     return core.now >= progress.matchedAt + core.options.electionMinMs;
   };
   if (hasQuorum(target, (key) => isResponsive(core, key) && !hasStopped(key))) return null;
   const ids = target.voters.filter((member) => hasStopped(keyOf(member))).map(({ id }) => id);
-  const text = `the quorum would need ${ids.join(', ')}, whose log has stopped growing: check the disk`;
+  const text = `the quorum would need ${ids.join(', ')}, whose log is behind and is not growing: check the disk, or wait for the catch-up`;
   return { reason: 'not-caught-up', text };
 }
 
