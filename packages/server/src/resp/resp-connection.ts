@@ -61,6 +61,8 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
   /** True if the connection should close as soon as a reply is sent and no request remains in flight. */
   #leaving = false;
   #answered = false;
+  /** True if only the requests of a transaction that has begun are still started. */
+  #closesAfterTransaction = false;
   /** A request that waits for the log to open. Later requests wait behind it. */
   #early: ClientCall | null = null;
   #opening = false;
@@ -162,6 +164,17 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
     this.replied();
   }
 
+  /** Like {@link close}, but lets a transaction end first. A client would resend it on its next connection, without the `WATCH`. */
+  closeAfterTransaction(): void {
+    this.#closesAfterTransaction = true;
+    this.#replies.stop('unblocked');
+    this.replied();
+  }
+
+  #isPastTransaction(): boolean {
+    return this.#closesAfterTransaction && !this.state.transaction.hasBegun;
+  }
+
   hangUp(): void {
     this.#closing = true;
   }
@@ -246,7 +259,10 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
     // A command that blocks after the client has left would take an item that nobody receives.
     if (this.#inputEnded) this.#replies.stop('inputEnded');
     // Unless the connection is stalled, all complete requests have been started.
-    const last = this.#closing || ((this.#inputEnded || this.#isQuiet()) && !this.#stalled());
+    const last =
+      this.#closing ||
+      this.#isPastTransaction() ||
+      ((this.#inputEnded || this.#isQuiet()) && !this.#stalled());
     if (last && this.#replies.length === 0 && !this.#isProbing) this.#end();
   }
 
@@ -386,7 +402,11 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
 
   /** While a request blocks or is in a write batch shared with other clients, later requests are buffered but not started. */
   #waits(): boolean {
-    return this.#replies.waits || this.state.batcher.isShared;
+    return (
+      this.#replies.waits ||
+      this.state.batcher.isShared ||
+      (this.#isPastTransaction() && this.#early === null)
+    );
   }
 
   #hasEnough(): boolean {

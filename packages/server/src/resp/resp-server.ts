@@ -228,15 +228,16 @@ export class RespServer implements ServerState {
   }
 
   /** The commands in flight are answered first, if only by their timeout, because a client would resend them and apply them twice. */
-  #evacuate(why: string): void {
+  #evacuate(why: string): readonly RespConnection[] {
     const leaving = [...this.#connections].filter(
       ({ state }) => state.purpose !== 'sentinel' && !state.readonly,
     );
-    if (leaving.length === 0) return;
+    if (leaving.length === 0) return leaving;
     this.#logger.info(`closing the Redis connections, so that Sentinel clients move: this node ${why}`, {
       connections: leaving.length,
     });
-    for (const each of leaving) each.close();
+    for (const each of leaving) each.closeAfterTransaction();
+    return leaving;
   }
 
   #hangUp(): void {

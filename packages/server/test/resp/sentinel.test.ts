@@ -207,6 +207,7 @@ describe('with a node that cannot serve', () => {
     ['this node is cut from the leader', () => loseLeader('n3'), '7003', []],
     ['a peer is cut from the leader', () => offline.push('n3'), '7002', ['127.0.0.1:7001']],
     ['there is an election', startElection, '7001', []],
+    ['all nodes are stalled', () => stall('n1', 'n2', 'n3'), '7001', []],
   ])('names the right master and replicas if %s', async (_, inject, masterPort, replicas) => {
     inject();
     expect(await master()).toContain(masterPort);
@@ -265,6 +266,19 @@ describe('a connection for data', () => {
       expect(await survives()).toBe(false);
       expect(await survives()).toBe(true);
     }
+  });
+
+  it.each(['has ended', 'is abandoned'])('is closed only when its transaction %s', async (end) => {
+    nameThisNode();
+    const data = client.duplicate();
+    const closed = new Promise((resolve) => data.once('end', resolve));
+    await data.watch('balance');
+    stall('n1');
+    expect(await survives()).toBe(false);
+    expect(await data.echo('watching')).toBe('watching');
+    if (end === 'has ended') expect(await data.multi().set('balance', 1).exec()).toEqual([[null, 'OK']]);
+    else for (let second = 0; second < 30; second++) fireTimer();
+    await closed;
   });
 
   const killPeers = (): void => {

@@ -5,6 +5,8 @@ import type { TopologySource } from './sentinel-topology.ts';
 const CHECK_INTERVAL_MS = 1_000;
 /** This many checks in a row must find a better node. An election passes sooner, and so does a peer's outdated report. */
 const MIN_CHECKS = 3;
+/** A transaction that is still unfinished after this many checks was abandoned, probably after a timeout. */
+const MAX_CHECKS = 33;
 
 export interface EvacuationDeps {
   readonly service: KvService;
@@ -12,8 +14,8 @@ export interface EvacuationDeps {
   readonly clock: Pick<Clock, 'setTimer'>;
   /** Returns true if any Sentinel has named this node as the master. */
   readonly wasNamed: () => boolean;
-  /** Closes the connections that need a node that can serve. */
-  readonly evacuate: (why: string) => void;
+  /** Closes the connections that need a node that can serve, each after its transaction, and returns them. */
+  readonly evacuate: (why: string) => readonly { close(): void }[];
 }
 
 /**
@@ -24,6 +26,7 @@ export class Evacuation {
   readonly #deps: EvacuationDeps;
   #timer: Timer | null = null;
   #checks = 0;
+  #leaving: ReturnType<EvacuationDeps['evacuate']> = [];
 
   constructor(deps: EvacuationDeps) {
     this.#deps = deps;
@@ -46,11 +49,15 @@ export class Evacuation {
     if (service.group === null || !wasNamed()) return;
     const status = service.group.status();
     const why = whyNotServing(service.online, status.stall);
-    if (why === null) this.#checks = 0;
-    if (why === null || this.#checks === MIN_CHECKS) return;
-    this.#checks = source.hasAlternative(status) ? this.#checks + 1 : 0;
-    if (this.#checks === MIN_CHECKS) evacuate(why);
+    if (why === null) {
+      this.#checks = 0;
+      this.#leaving = [];
+      return;
+    }
+    this.#checks = this.#checks >= MIN_CHECKS || source.hasAlternative(status) ? this.#checks + 1 : 0;
+    if (this.#checks === MIN_CHECKS) this.#leaving = evacuate(why);
+    if (this.#checks === MAX_CHECKS) for (const connection of this.#leaving) connection.close();
     // The next check uses these reports. The request fails only if the node is stopping.
-    else source.refresh().catch(() => {});
+    if (this.#checks < MIN_CHECKS) source.refresh().catch(() => {});
   }
 }

@@ -26,7 +26,7 @@ export interface Topology {
   readonly master: SentinelNode;
   /** The reachable nodes, including this node. Each of them is a Sentinel. */
   readonly sentinels: readonly SentinelNode[];
-  /** The reachable nodes that are not stalled, including the master. */
+  /** The reachable nodes that are not stalled. */
   readonly nodes: readonly SentinelNode[];
   /** The nodes other than the master that can serve. */
   readonly replicas: readonly SentinelNode[];
@@ -71,7 +71,10 @@ export class TopologySource {
       serving.find((each) => each.id === leader) ??
       serving.find((each) => each.id === id) ??
       serving[0] ??
-      (this.#awaitsElection(status) ? self : undefined);
+      // If all voters are stalled, no other node is better, and this one still serves subscriptions and weak reads.
+      (this.#awaitsElection(status) || members.every(({ role, stalled }) => stalled || role === 'learner')
+        ? self
+        : undefined);
     if (master === undefined) return null;
     return {
       self,

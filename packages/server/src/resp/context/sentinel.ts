@@ -1,7 +1,7 @@
 import { type KvService, notifyNamedMaster, settingOf, splitAddress } from '@smalti/node/internal';
 import { processClock } from '../../shares/process-clock.ts';
 import type { ClientLink } from './client-link.ts';
-import { Evacuation } from './sentinel-evacuation.ts';
+import { Evacuation, type EvacuationDeps } from './sentinel-evacuation.ts';
 import { type SentinelNode, type Topology, TopologySource } from './sentinel-topology.ts';
 import type { Subscriptions } from './subscriptions.ts';
 
@@ -48,7 +48,7 @@ export class Sentinel {
   constructor(
     service: KvService,
     publish: (channel: string, message: string) => void,
-    evacuate: (why: string) => void,
+    evacuate: EvacuationDeps['evacuate'],
   ) {
     this.#service = service;
     this.#publish = publish;
@@ -163,7 +163,7 @@ export class Sentinel {
   #announceLostMasters(): void {
     for (const [id, named] of this.#named) {
       const topology = this.#source.at(named.localHost);
-      if (topology?.nodes.some((each) => each.id === id)) continue;
+      if (topology?.master.id === id || topology?.nodes.some((each) => each.id === id)) continue;
       this.#named.delete(id);
       const master = topology?.master;
       if (topology !== null) this.#recordMaster(topology, named.localHost);

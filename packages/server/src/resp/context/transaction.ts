@@ -43,6 +43,11 @@ export class Transaction {
     return this.#open;
   }
 
+  /** True from `WATCH` or `MULTI` until the transaction ends. */
+  get hasBegun(): boolean {
+    return this.#open || this.#watch !== null;
+  }
+
   /** True if a command was refused since `MULTI`, so that `EXEC` will abort. */
   get spoiled(): boolean {
     return this.#spoiled;
