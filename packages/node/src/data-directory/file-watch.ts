@@ -14,14 +14,19 @@ export interface WatchPorts {
 
 /** How a file is watched. */
 export interface WatchOptions {
-  /** True to notice another file under the same name. It costs a system call in every check. */
-  readonly comparesInode: boolean;
+  /**
+   * True to notice another file under the same name. It costs a system call in every check. Of the files with `while-newest`, only the one
+   * that was added last is compared.
+   */
+  readonly comparesInode: boolean | 'while-newest';
   /** True to hold a file open that its store has closed, so that an operator can rescue it from `/proc` on Linux. */
   readonly holdsOpen: boolean;
 }
 
 interface WatchedFile extends WatchOptions {
   inode?: bigint;
+  /** True once the file has content. Some file systems derive the inode number from a file's first block. */
+  isInodeFinal?: boolean;
   handle?: Promise<FileHandle | null>;
   /** True while the store itself deletes or replaces the file. */
   isChanging: boolean;
@@ -88,9 +93,10 @@ export class FileWatch {
   /** Examines one file at a time, so that a hanging disk takes only one thread of the pool. Never rejects. */
   async check(): Promise<void> {
     const listings = new Map<string, ReadonlySet<string>>();
+    const newest = [...this.#files.values()].findLast((file) => file.comparesInode === 'while-newest');
     for (const [path, file] of [...this.#files]) {
       const folder = dirname(path);
-      const needsStat = file.comparesInode || file.isLost;
+      const needsStat = file.comparesInode === true || file === newest || !file.isInodeFinal || file.isLost;
       if (!needsStat && !listings.has(folder))
         listings.set(folder, new Set(await readdir(folder).catch(() => [])));
       if (needsStat || !listings.get(folder)?.has(basename(path))) await this.#examine(path, file);
@@ -111,9 +117,11 @@ export class FileWatch {
     let isLost = true;
     try {
       const { ino, size } = await this.#stat(path);
-      // Some file systems derive the inode number from a file's first block.
-      if (size > 0 && !file.isLost) file.inode ??= ino;
-      isLost = file.inode === undefined ? file.isLost : ino !== file.inode;
+      if (!file.isInodeFinal && !file.isLost) {
+        file.inode = ino;
+        file.isInodeFinal = size > 0;
+      }
+      isLost = ino !== file.inode;
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
       if (code !== 'ENOENT' && code !== 'ENOTDIR') return;

@@ -22,13 +22,16 @@ import { NODE_FILES, PLUGIN_FILES } from './layout.ts';
 
 const OPEN_FILE: WatchOptions = { comparesInode: true, holdsOpen: false };
 const CLOSED_FILE: WatchOptions = { comparesInode: true, holdsOpen: true };
+const MANIFEST: WatchOptions = { comparesInode: false, holdsOpen: true };
+/** A large state has hundreds of packs. Only the newest is written, so a copy can take the place of any other. */
+const PACK: WatchOptions = { comparesInode: 'while-newest', holdsOpen: false };
 
 /** Returns how a file of a built-in store is watched, or null if a restart does not need it. */
 function watchOptionsFor(name: string): WatchOptions | null {
   if (name === IDENTITY_FILE) return CLOSED_FILE;
   if (walFiles.holdsData(name)) return OPEN_FILE;
-  // A large state has hundreds of packs.
-  return chunkFiles.holdsData(name) ? { comparesInode: false, holdsOpen: name.startsWith('manifest') } : null;
+  if (!chunkFiles.holdsData(name)) return null;
+  return name.startsWith('manifest') ? MANIFEST : PACK;
 }
 
 /** Watches the files of a store plugin. Other plugins than SQLite may replace their own files, so only their record is watched. */

@@ -7,6 +7,7 @@ import { NO_HARD_STATE, nameOfChunk, silentLogger, toGroupId, toPeerId } from '@
 import { nodeHasher, nodePlatform } from '@smalti/platform-node';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { DirectoryStores } from '../../src/data-directory/directory-stores.ts';
+import { FileWatch } from '../../src/data-directory/file-watch.ts';
 import { NodePlugins } from '../../src/plugins/node-plugins.ts';
 
 const fakeableStat = vi.fn((path: string) => stat(path, { bigint: true }));
@@ -60,9 +61,14 @@ it.each<[string, (data: string) => void]>([
   ['the hard state is deleted', (data) => remove(data, 'hard-state')],
   ['the checkpoint folder is deleted', (data) => remove(data, 'checkpoints')],
   ['a pack is deleted', (data) => remove(data, 'checkpoints', 'pack-0000000001')],
+  [
+    'the newest pack is replaced by its copy',
+    (data) => replace(join(data, 'checkpoints', 'pack-0000000001')),
+  ],
 ])('logs one error, and acknowledges no write, after %s', async (_, fault) => {
   const { data, watch, logged, write, put } = await openStores();
   await put();
+  await watch.check();
   fault(data);
   await watch.check();
   await watch.check();
@@ -84,6 +90,36 @@ it('keeps a store alive that meets the loss first, and resumes when the director
   await watch.check();
   await Promise.all([stored, written]);
   expect(watch.loss).toBeNull();
+});
+
+it('resumes when a directory with a new pack is moved back', async () => {
+  const { data, watch, put } = await openStores();
+  // A pack is empty when the watch first examines it, unless the store's first write wins the race.
+  fakeableStat.mockImplementationOnce(async (path) =>
+    Object.assign(await stat(path, { bigint: true }), { size: 0n }),
+  );
+  await put();
+  await fakeableStat.mock.results.at(-1)?.value;
+  const pack = join(data, 'checkpoints', 'pack-0000000001');
+  expect(fakeableStat).toHaveBeenLastCalledWith(pack);
+  renameSync(data, `${data}.moved`);
+  await watch.check();
+  expect(watch.loss).toContain('has lost files');
+  renameSync(`${data}.moved`, data);
+  await watch.check();
+  expect(watch.loss).toBeNull();
+});
+
+it('accepts another inode number only until a file has content', async () => {
+  const stats = { ino: 1n, size: 0n };
+  const watch = new FileWatch({ ...nodePlatform({ logger: silentLogger }), stat: async () => stats });
+  await watch.add('segment', { comparesInode: true, holdsOpen: false });
+  Object.assign(stats, { ino: 2n, size: 1n });
+  await watch.check();
+  expect(watch.loss).toBeNull();
+  stats.ino = 3n;
+  await watch.check();
+  expect(watch.loss).toContain('segment was deleted, moved or replaced');
 });
 
 it.each(['EIO', 'EMFILE', 'EACCES'])('neither begins nor ends a loss after %s', async (code) => {
