@@ -8,7 +8,7 @@ import { Totals } from '../src/run/totals.ts';
 import { PAGING_POINTS } from '../src/world/traps.ts';
 
 /** These seeds are cheap, and together they reach all the `SITUATIONS`. */
-const DEFAULT_SEEDS = [21, 26, 66];
+const DEFAULT_SEEDS = [21, 26, 66, 11, 39];
 
 const SITUATIONS = [
   'paging switched',

@@ -205,6 +205,8 @@ describe('a lost chunk', () => {
     await cluster.boot(id);
     await cluster.untilServing(id);
     cluster.lose(id, leaves.at(-1));
+    // With slow peers, the node searches its own disk first.
+    for (const peer of cluster.ids) if (peer !== id) slowDown(cluster, peer, 'get', 6_000);
     await expect(cluster.total(id)).rejects.toMatchObject({ code: 'OFFLINE' });
     await cluster.sim.runFor(1);
     await cluster.untilServing(id);

@@ -37,7 +37,7 @@ export const PAGING: readonly Bug[] = [
   ...bySeeds(/^an unverified state is never used: .* stored is called/, {
     'stored-during-install': {
       what: 'A snapshot is stored between openSnapshot and installSnapshot',
-      seed: 28,
+      seed: 47,
       marks: { 'no-stored-in-install': 'false' },
     },
   }),
@@ -50,7 +50,7 @@ export const PAGING: readonly Bug[] = [
   ...bySeeds(/a read error|^an unverified state is never used:/, {
     'caught-read-error': {
       what: 'A handler that catches a failed read hides it',
-      seed: 2,
+      seed: 11,
       marks: { 'damage-flag': 'null' },
     },
   }),
@@ -64,6 +64,7 @@ export const PAGING: readonly Bug[] = [
   ...bySeeds(/^an agreed checkpoint is dropped only for a newer one:/, {
     'repair-drops-damaged-checkpoint': {
       what: 'A local repair deletes a damaged checkpoint, whose other chunks the peers may need',
+      seed: 13,
       file: 'packages/raft/src/checkpoints/local-repair.ts',
       find: '    if (lost.length > 0) continue;',
       replace: '    if (lost.length > 0) { store.drop(at, () => {}); continue; }',
@@ -72,6 +73,7 @@ export const PAGING: readonly Bug[] = [
   ...bySeeds(/^agreed checkpoints are complete:/, {
     'read-error-loses-chunk': {
       what: 'The store forgets a chunk after an I/O error',
+      seed: 11,
       marks: { 'read-error-is-no-damage': 'true' },
     },
   }),
