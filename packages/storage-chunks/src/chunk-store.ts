@@ -141,11 +141,17 @@ export class ChunkStore implements SnapshotStore {
   }
 
   *#commit(manifest: Manifest): Steps<void> {
-    const { disk, hasher } = this.#deps.env;
+    const { env, index } = this.#deps;
+    const { disk, hasher } = env;
     yield* this.#settle();
     // This also marks the checkpoint's chunks as live for a garbage collection round that is in progress.
     const incomplete = yield* markTree(this.#deps, manifest.root);
-    if (incomplete !== null) throw incompleteCheckpoint(manifest.anchor, incomplete.chunk, incomplete.why);
+    if (incomplete !== null) {
+      const unreadable = incomplete.rows
+        .filter((row) => index.packOf(row) !== null && index.isUnreadable(row))
+        .map((row) => index.nameOf(row));
+      throw incompleteCheckpoint(manifest.anchor, incomplete.chunk, incomplete.why, unreadable);
+    }
     const path = manifestPath(manifest.anchor.index);
     yield* putFile(disk, path, UNFINISHED_MANIFEST, encodeManifest(manifest, hasher));
     this.#unsettled = manifest;

@@ -31,7 +31,16 @@ export function misnamed(name: ChunkName, actual: ChunkName): SmaltiError {
 }
 
 /** Creates the error `STORAGE_RANGE` for the commit of an incomplete checkpoint. Nothing was changed. */
-export function incompleteCheckpoint(anchor: Cursor, chunk: ChunkName, why: string): SmaltiError {
+export function incompleteCheckpoint(
+  anchor: Cursor,
+  chunk: ChunkName,
+  why: string,
+  unreadable: readonly ChunkName[],
+): SmaltiError {
   const message = `the checkpoint at ${showCursor(anchor)} is incomplete: chunk ${chunk} ${why}. Put the chunk, then commit again`;
-  return new SmaltiError('STORAGE_RANGE', message, { retryable: true, details: { anchor, part: chunk } });
+  const parts = [...new Set([chunk, ...unreadable])];
+  return new SmaltiError('STORAGE_RANGE', message, {
+    retryable: true,
+    details: { anchor, part: chunk, parts },
+  });
 }

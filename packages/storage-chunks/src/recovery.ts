@@ -21,6 +21,9 @@ const SCAN_WINDOW_BYTES = 64 * 1024;
 /** After an I/O error, a range is read in blocks of this size, so that a bad sector costs at most its own batch. */
 const BLOCK_BYTES = 4096;
 
+/** The pauses before a manifest is read again after an I/O error, in milliseconds. Only a start reads manifests. */
+const MANIFEST_PAUSES_MS = [100, 400, 1_500];
+
 /** The batch with the highest number. Only this batch can be readable from the page cache without being durable. */
 interface Newest {
   sequence: number;
@@ -73,9 +76,11 @@ export function* rescanPack(env: Environment, index: ChunkIndex, files: PackFile
   const set: ChunkIndex['set'] = (name, _, at, length) => void places.set(name, [at, length]);
   yield* readPack(env, { set }, scanned, new Map(), newest);
   files.goOnAfter(newest.sequence);
-  yield* files.write(newest.chunks.filter(([name]) => !index.has(name)));
+  for (const [name] of newest.chunks) places.delete(name);
   for (const [name, place] of places) if (!index.has(name)) index.set(name, pack, ...place);
   pack.end = Math.max(pack.end, scanned.end);
+  // The write comes last, because the disk may be full.
+  yield* files.write(newest.chunks.filter(([name]) => !index.has(name)));
   pack.hasUnscanned = scanned.hasUnscanned === true;
 }
 
@@ -196,6 +201,18 @@ function checkBody({ hasher, logger, meter }: Environment, body: Uint8Array, hea
   return { good, isIntact: false };
 }
 
+function* readManifestFile({ disk, clock }: Environment, name: string): Steps<Uint8Array> {
+  for (const pauseMs of MANIFEST_PAUSES_MS) {
+    try {
+      return yield* readFile(disk, name);
+    } catch (error) {
+      if (!(error instanceof DiskError) || error.code !== 'io') throw error;
+    }
+    yield (resume) => clock.setTimer(pauseMs, () => resume(null, undefined));
+  }
+  return yield* readFile(disk, name);
+}
+
 function* readManifests(env: Environment, names: readonly string[]): Steps<FoundManifests> {
   const { disk, hasher, logger } = env;
   const manifests: Manifest[] = [];
@@ -205,7 +222,7 @@ function* readManifests(env: Environment, names: readonly string[]): Steps<Found
     if (index === null) continue;
     let bytes: Uint8Array;
     try {
-      bytes = yield* readFile(disk, name);
+      bytes = yield* readManifestFile(env, name);
     } catch (error) {
       if (!(error instanceof DiskError) || error.code !== 'io') throw error;
       logger.warn('ignoring a checkpoint whose manifest cannot be read', {

@@ -2,6 +2,7 @@ import { backoffMs, type Timer } from '@smalti/core';
 import type { Steps } from '@smalti/core/steps';
 import type { ChunkIndex } from './chunk-index.ts';
 import type { Environment } from './files/environment.ts';
+import type { Pack } from './files/pack.ts';
 import type { PackFiles } from './files/pack-files.ts';
 import type { Journal } from './journal.ts';
 import { rescanPack } from './recovery.ts';
@@ -37,20 +38,28 @@ export class Rescans {
 
   #schedule(attempt: number): void {
     const { env, files } = this.#deps;
-    if (this.#journal.fault !== null || ![...files.packs].some((pack) => pack.hasUnscanned)) return;
+    const packs = [...files.packs].filter((pack) => pack.hasUnscanned);
+    if (this.#journal.fault !== null || packs.length === 0) return;
     this.#timer = env.clock.setTimer(backoffMs(FIRST_PAUSE_MS, attempt, MAX_PAUSE_MS), () =>
-      this.#journal.submit(
-        () => this.#scan(),
-        () => this.#schedule(attempt + 1),
-      ),
+      this.#scanNext(packs, attempt),
     );
   }
 
-  *#scan(): Steps<void> {
+  /** Each pack is one journal job, so that puts and commits run between them. */
+  #scanNext(packs: Pack[], attempt: number): void {
+    const pack = packs.shift();
+    if (pack === undefined) this.#schedule(attempt + 1);
+    else
+      this.#journal.submit(
+        () => this.#scan(pack),
+        () => this.#scanNext(packs, attempt),
+      );
+  }
+
+  *#scan(pack: Pack): Steps<void> {
+    if (pack.removed) return;
     const { env, index, files } = this.#deps;
-    for (const pack of [...files.packs].filter((each) => each.hasUnscanned)) {
-      yield* rescanPack(env, index, files, pack);
-      if (!pack.hasUnscanned) this.#completed();
-    }
+    yield* rescanPack(env, index, files, pack);
+    if (!pack.hasUnscanned) this.#completed();
   }
 }

@@ -227,7 +227,7 @@ describe('corruption', () => {
     world.keep(first, older);
     world.keep(first, younger);
     world.call((done) => first.close(done));
-    world.node.disk.fail({ kind: 'read', path: 'manifest-0000000000000002' });
+    world.node.disk.fail({ kind: 'read', path: 'manifest-0000000000000002', times: 4 });
     const second = world.open();
     expect(second.manifests()).toEqual([older.manifest]);
     world.collect();
@@ -243,7 +243,7 @@ describe('corruption', () => {
     const [lost, dropped, kept] = [checkpoint(1, 300), checkpoint(2, 300), checkpoint(3, 300)];
     world.keep(first, lost);
     world.call((done) => first.close(done));
-    world.node.disk.fail({ kind: 'read', path: 'manifest-0000000000000001' });
+    world.node.disk.fail({ kind: 'read', path: 'manifest-0000000000000001', times: 4 });
     const second = world.open();
     world.keep(second, dropped);
     world.keep(second, { ...kept, manifest: { ...kept.manifest, agreed: true } });

@@ -6,14 +6,15 @@ const PACK = 'pack-0000000001';
 const KEPT = checkpoint(1, 100);
 const LEAF = [...KEPT.chunks.keys()][1] as ChunkName;
 
-/** Opens a store whose reads fail during an outage, and wherever they include the bad byte of the first pack. */
+/** Opens a store whose reads fail during an outage, and wherever they include a bad byte of the first pack. */
 function setup() {
   const world = new World();
-  const faults = { isOutage: false, badByte: -1 };
+  const faults = { isOutage: false, badBytes: [] as number[] };
   const disk = withPacks(world.node.ports.disk, (file) => ({
     readAt: (at, length, done) => {
       const fails =
-        faults.isOutage || (file.path === PACK && faults.badByte >= at && faults.badByte < at + length);
+        faults.isOutage ||
+        (file.path === PACK && faults.badBytes.some((bad) => bad >= at && bad < at + length));
       file.readAt(at, length, (error, bytes) =>
         done(fails ? new DiskError('io', file.path, 'failed') : error, bytes),
       );
@@ -64,15 +65,61 @@ describe('an outage of reads', () => {
     world.collect(61_000);
     expect(world.missing(reopened, KEPT)).toEqual([]);
   });
+
+  it('at the start hides no manifest if it is short', () => {
+    const { world, store, open } = setup();
+    world.keep(store, KEPT);
+    world.call((done) => store.close(done));
+    world.node.disk.fail({ kind: 'read', path: 'manifest-0000000000000001', times: 3 });
+    expect(open().manifests()).toEqual([KEPT.manifest]);
+  });
+
+  /** Returns a store with several packs, none of which it could read at its start. The outage is over. */
+  function unscanned() {
+    const { world, faults, store, open } = setup();
+    const large = checkpoint(1, 3_000);
+    world.keep(store, large);
+    world.call((done) => store.close(done));
+    faults.isOutage = true;
+    const reopened = open();
+    faults.isOutage = false;
+    const names = [...large.chunks.keys()];
+    return {
+      world,
+      store: reopened,
+      foundShare: () => names.filter((name) => reopened.has(name)).length / names.length,
+    };
+  }
+
+  it('at the start hides only the last batch of each pack while the disk is full', () => {
+    const { world, foundShare } = unscanned();
+    world.node.disk.capacity = 0;
+    world.collect(2_000);
+    expect(foundShare()).toBeGreaterThan(0.8);
+    expect(foundShare()).toBeLessThan(1);
+  });
+
+  it('at the start makes no put wait for the scan of all packs', () => {
+    const { world, store, foundShare } = unscanned();
+    world.collect(1_000);
+    const atPut = world.call<number>((done) =>
+      store.put(checkpoint(2).chunks, (error) => done(error, foundShare())),
+    );
+    expect(atPut).toBeGreaterThan(0.1);
+    expect(atPut).toBeLessThan(1);
+  });
 });
 
 describe('a bad sector', () => {
   it('is named by a commit, and replaced by a put', () => {
     const { world, faults, store, offsetOf } = setup();
     world.keep(store, KEPT);
-    faults.badByte = offsetOf(LEAF);
-    expect(world.missing(store, KEPT)).toEqual([LEAF]);
-    expect(() => world.call((done) => store.commit(KEPT.manifest, done))).toThrow(`${LEAF} cannot be read`);
+    const parts = [...KEPT.chunks.keys()].slice(1, 3);
+    faults.badBytes = parts.map(offsetOf);
+    expect(world.missing(store, KEPT)).toEqual(parts);
+    const commit = () => world.call((done) => store.commit(KEPT.manifest, done));
+    expect(commit).toThrow(`${LEAF} cannot be read`);
+    expect(commit).toThrow(expect.objectContaining({ details: expect.objectContaining({ parts }) }));
     world.keep(store, KEPT);
     expect(world.missing(store, KEPT)).toEqual([]);
   });
@@ -81,7 +128,7 @@ describe('a bad sector', () => {
     const { world, faults, store, open, offsetOf, packs } = setup();
     world.keep(store, KEPT);
     world.call((done) => store.close(done));
-    faults.badByte = offsetOf(LEAF);
+    faults.badBytes = [offsetOf(LEAF)];
     const reopened = open();
     world.collect();
     expect(reopened.has(KEPT.manifest.root)).toBe(true);
@@ -103,12 +150,17 @@ it.each([
   for (const each of [KEPT, garbage]) world.keep(store, each);
   disk.corrupt(PACK, offsetOf(lost));
   expect(world.missing(store, KEPT)).toEqual([lost]);
+  const put = () => world.call((done) => store.put(KEPT.chunks, done));
+  // A refused write gives up the pack's preallocated space.
+  disk.fail({ kind: 'write', code: 'full' });
+  expect(put).toThrow('no space');
+  disk.capacity = disk.used;
+  expect(put).toThrow('no space');
   world.call((done) => store.drop(garbage.manifest.anchor, done));
-  disk.capacity = 0;
-  disk.fail({ kind: 'write', code: 'full', times: 1_000 });
   world.collect();
-  expect(() => world.call((done) => store.put(KEPT.chunks, done))).toThrow('no space');
+  // Without the root, the collector must wait for a put to supply it.
+  if (lost !== LEAF) expect(put).toThrow('no space');
   world.collect();
-  expect(disk.paths()).not.toContain('pack-0000000002');
-  expect(world.missing(store, KEPT)).toEqual([lost]);
+  put();
+  expect(world.missing(store, KEPT)).toEqual([]);
 });
