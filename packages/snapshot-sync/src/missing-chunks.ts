@@ -29,7 +29,7 @@ const PUT_BYTES = 256 * 1024;
 const MAX_PUT_BYTES = 16 * 1024 * 1024;
 /** The share of the memory limit (`windowBytes`) that may hold data which is received but not yet durable. A crash loses this data. */
 const UNSYNCED_SHARE = 1 / 4;
-/** After installs have reported this many missing chunks, the whole checkpoint is checked again. */
+/** After this many installs have reported missing chunks, the whole checkpoint is checked again. */
 const MAX_REPAIRS = 16;
 /** The duration of leases on the local store, in milliseconds: just below the runtime's maximum. */
 const LEASE_MS = 110_000;
@@ -62,6 +62,7 @@ export class MissingChunks {
   #everything = false;
   /** The chunks that installs have reported missing. */
   readonly #repaired = new Set<ChunkName>();
+  #repairs = 0;
   /** The chunks taken from the fetch plan but not yet obtained, with the memory reserved for each. */
   readonly #needed = new Map<ChunkName, number>();
   #neededBytes = 0;
@@ -144,6 +145,7 @@ export class MissingChunks {
     this.#anchor = anchor;
     this.#everything = false;
     this.#repaired.clear();
+    this.#repairs = 0;
     if (this.#rootLeases.length === MAX_ROOTS) this.#rootLeases.shift()?.release();
     this.#rootLeases.push(this.#view.lease(anchor.root, this.#cx.clock.now() + LEASE_MS));
     this.#begin();
@@ -244,18 +246,20 @@ export class MissingChunks {
     });
   }
 
-  /** Fetches a chunk that an install reported missing, even if the store claims to have it. */
-  repair(chunk: ChunkName): void {
+  /** Fetches the chunks that an install reported missing, even if the store claims to have them. */
+  repair(chunks: readonly ChunkName[]): void {
     // A store that fails every read would otherwise receive the whole checkpoint.
-    const isRepeated = this.#repaired.has(chunk);
-    this.#repaired.add(chunk);
-    if (!isRepeated && this.#repaired.size <= MAX_REPAIRS) {
-      this.#missed.add(chunk);
-      this.#wanted.add(chunk);
+    const repeated = chunks.find((chunk) => this.#repaired.has(chunk));
+    for (const chunk of chunks) this.#repaired.add(chunk);
+    if (repeated === undefined && ++this.#repairs <= MAX_REPAIRS) {
+      for (const chunk of new Set(chunks)) {
+        this.#missed.add(chunk);
+        this.#wanted.add(chunk);
+      }
       return;
     }
-    if (isRepeated || this.#everything) {
-      this.#fail(`chunk ${chunk} of the checkpoint keeps disappearing after it is stored`);
+    if (repeated !== undefined || this.#everything) {
+      this.#fail(`chunk ${repeated ?? chunks[0]} of the checkpoint keeps disappearing after it is stored`);
       return;
     }
     this.#everything = true;

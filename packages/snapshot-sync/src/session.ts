@@ -193,7 +193,8 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
         cx.logger.warn('fetching a missing or corrupt chunk that is needed to install the checkpoint', {
           part: chunk,
         });
-        missingChunks.repair(chunk as never);
+        const { parts } = error.details;
+        missingChunks.repair(Array.isArray(parts) ? [chunk, ...parts] : [chunk as never]);
       } else {
         this.#refused(missingChunks, error, cx);
       }

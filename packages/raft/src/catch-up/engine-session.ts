@@ -18,7 +18,7 @@ export class DrivenSession implements EngineSession {
   /** The last view of the sync session, which is kept after the session has ended. */
   #view: SessionView;
   readonly #isPaged: boolean;
-  readonly #advanced: () => void;
+  readonly #advanced: (hasFetched: boolean) => void;
   #isInstalling = false;
 
   /**
@@ -30,7 +30,7 @@ export class DrivenSession implements EngineSession {
     installer: Pick<Installer, 'expect' | 'install'> | null,
     view: SessionView,
     isPaged: boolean,
-    advanced: () => void = () => {},
+    advanced: (hasFetched: boolean) => void = () => {},
   ) {
     this.#advanced = advanced;
     this.epoch = view.epoch;
@@ -58,8 +58,8 @@ export class DrivenSession implements EngineSession {
     return this.#driver.ask({ type: 'session-commit', epoch: this.epoch, at });
   }
 
-  progressed(): void {
-    this.#advanced();
+  progressed(hasFetched = false): void {
+    this.#advanced(hasFetched);
     this.#postponeCampaign();
   }
 

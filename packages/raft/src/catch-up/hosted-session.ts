@@ -184,7 +184,7 @@ export class HostedSession {
     this.#credit.renew();
     this.#fallback.renew();
     this.#surroundings.progressed();
-    this.#engineSession.progressed();
+    this.#engineSession.progressed(true);
   }
 
   /**

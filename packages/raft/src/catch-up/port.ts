@@ -34,8 +34,8 @@ export interface EngineSession {
   append(entries: readonly Entry[]): string | null;
   /** Commits and applies the entries up to `at`. Returns the reason for a refusal, or null. */
   setCommitted(at: Cursor): string | null;
-  /** Signals that the strategy has read a local chunk, has stored missing data, or has reported more bytes as done. */
-  progressed(): void;
+  /** Signals that the strategy has read a local chunk, has stored missing data (`hasFetched`), or has reported more bytes as done. */
+  progressed(hasFetched?: boolean): void;
   /**
    * Starts loading a checkpoint while its chunks are fetched, or returns null if that is not possible now. The caller reports chunks as
    * it stores them. Calling this is optional, and only makes the install faster.

@@ -20,6 +20,7 @@ import {
   sameCursor,
   type Timer,
 } from '@smalti/core';
+import { run } from '@smalti/core/steps';
 import type { CheckpointReport } from '@smalti/wire';
 import type { CheckedCheckpoints } from '../api/checkpoint-options.ts';
 import type { CheckpointEvent, CheckpointStatus } from '../api/checkpoints.ts';
@@ -32,6 +33,7 @@ import { Agreement } from './agreement.ts';
 import type { Captured } from './capture.ts';
 import { CheckpointWaiters } from './checkpoint-waiters.ts';
 import { type CheckpointStart, CheckpointsInLog, type OpenMarker } from './checkpoints-in-log.ts';
+import { findLostChunks } from './chunk-check.ts';
 import { Cutting } from './cutting.ts';
 import type { RepairPort } from './damage-repair.ts';
 import { KEPT_CHECKPOINTS, KeptCheckpoints } from './kept-checkpoints.ts';
@@ -73,6 +75,15 @@ export interface CheckpointerDeps {
   readonly repair: RepairPort;
 }
 
+/** The checkpoint with which damage was last repaired. */
+interface Repaired {
+  readonly index: Index;
+  /** True once all its chunks have been read. */
+  isVerified: boolean;
+  /** True if the checkpoint before it is known to lack a chunk. Undefined until that check has begun. */
+  isOlderDamaged?: boolean;
+}
+
 /** The limit on the agreed checkpoints that are kept until a repair is verified. */
 const MAX_KEPT_CHECKPOINTS = 8;
 
@@ -101,8 +112,7 @@ export class Checkpointer {
   #computed: Manifest | null = null;
   /** The open checkpoint marker at the time when this node's checkpoint for it failed. */
   #gaveUpOn: OpenMarker | null = null;
-  /** The checkpoint with which damage was last repaired, and whether all its chunks have been read since. */
-  #repaired: { readonly index: Index; isVerified: boolean } | null = null;
+  #repaired: Repaired | null = null;
   #timer: Timer | null = null;
   #timerAt = Number.POSITIVE_INFINITY;
   #closed = false;
@@ -320,10 +330,27 @@ export class Checkpointer {
     if (!repaired.isVerified && this.pager?.isChecking === true) return MAX_KEPT_CHECKPOINTS;
     if (!repaired.isVerified) this.#pruner.soon();
     repaired.isVerified = true;
-    // The checkpoint before may still be damaged, and then keeps the store from collecting garbage.
-    return this.#cutting.waitsForSpace && this.#kept.newest?.at.index === repaired.index
-      ? 1
-      : KEPT_CHECKPOINTS;
+    if (!this.#cutting.waitsForSpace || this.#kept.newest?.at.index !== repaired.index)
+      return KEPT_CHECKPOINTS;
+    // A damaged checkpoint can keep the store from collecting garbage.
+    if (repaired.isOlderDamaged === undefined) this.#checkOlder(repaired);
+    return repaired.isOlderDamaged === true ? 1 : KEPT_CHECKPOINTS;
+  }
+
+  #checkOlder(repaired: Repaired): void {
+    const { context, options } = this.#deps;
+    const older = this.#kept.manifests.findLast(
+      ({ agreed, anchor }) => agreed && anchor.index < repaired.index,
+    );
+    repaired.isOlderDamaged = false;
+    if (older === undefined) return;
+    const check = { reads: () => false, isCancelled: () => this.#closed || this.#repaired !== repaired };
+    // The store reports its own failure to the group.
+    run(findLostChunks({ ...context.platform, store: options.store }, older.root, check), (_, lost) => {
+      if (check.isCancelled()) return;
+      repaired.isOlderDamaged = (lost?.length ?? 0) > 0;
+      context.wake();
+    });
   }
 
   /**
@@ -360,6 +387,11 @@ export class Checkpointer {
   /** True while the state is in quarantine. */
   get isQuarantined(): boolean {
     return this.#quarantine.why !== null;
+  }
+
+  /** True while a repair repeats attempts that have failed. */
+  get isRepairFailing(): boolean {
+    return this.#quarantine.isRepairFailing;
   }
 
   // Public API

@@ -67,20 +67,29 @@ export function* findLostChunks(
   return [...lost];
 }
 
+/** Reads the chunks again, and removes those that are intact from the set. */
+export function* removeIntact(
+  { store, hasher }: ChunkCheckDeps,
+  names: Set<ChunkName>,
+  isCancelled: () => boolean,
+): Steps<void> {
+  for (const name of [...names]) {
+    if (isCancelled()) return;
+    const [bytes] = yield* getChunks(store, [name]);
+    if (bytes != null && isNameOf(name, bytes, hasher)) names.delete(name);
+  }
+}
+
 /**
- * Reads all chunks of a checkpoint, and returns one that is lost, or null. The findings are read again at the end, because a repair may
+ * Reads all chunks of a checkpoint, and returns those that are lost. The findings are read again at the end, because a repair may
  * have replaced them, or an I/O error may have passed.
  */
 export function* verifyChunks(
   deps: ChunkCheckDeps,
   root: ChunkName,
   isCancelled: () => boolean,
-): Steps<DamagedChunk | null> {
-  for (const name of yield* findLostChunks(deps, root, { reads: () => true, isCancelled })) {
-    if (isCancelled()) break;
-    const [bytes] = yield* getChunks(deps.store, [name]);
-    if (bytes == null || !isNameOf(name, bytes, deps.hasher))
-      return new DamagedChunk(name, 'it is missing or damaged');
-  }
-  return null;
+): Steps<DamagedChunk[]> {
+  const lost = new Set(yield* findLostChunks(deps, root, { reads: () => true, isCancelled }));
+  yield* removeIntact(deps, lost, isCancelled);
+  return [...lost].map((name) => new DamagedChunk(name, 'it is missing or damaged'));
 }

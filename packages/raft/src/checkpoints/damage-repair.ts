@@ -31,6 +31,7 @@ export class DamageRepair {
   #localAttempts = 0;
   #progress: { readonly bytes: number; readonly at: number };
   #failedAnchors = 0;
+  #hasSessionFailed = false;
 
   /**
    * @param relapses how many repairs in a row have not got the node any further.
@@ -49,8 +50,14 @@ export class DamageRepair {
     return this.#local === 'running' && this.#localAttempts === 0;
   }
 
+  /** True once a local attempt has failed, except during the first sync session. */
+  get isFailing(): boolean {
+    return this.#localAttempts > 0 && (this.#hasSessionFailed || this.#port.sync()?.session == null);
+  }
+
   /** Starts a local attempt if one is due. @returns the milliseconds until the next check is needed, unless an event comes first. */
   poll(now: number): number {
+    this.#hasSessionFailed ||= this.#port.sync()?.failure != null;
     if (this.#local === 'running') return Number.POSITIVE_INFINITY;
     if (this.#local === 'ended')
       this.#localAt = now + backoffMs(FIRST_PAUSE_MS, ++this.#localAttempts, MAX_PAUSE_MS);

@@ -10,6 +10,7 @@ import { call, run, type Steps } from '@smalti/core/steps';
 import type { Driver } from '../group/driver.ts';
 import type { Applier } from '../machine/applier.ts';
 import { CheckpointReader } from './checkpoint-reader.ts';
+import { findLostChunks, removeIntact } from './chunk-check.ts';
 import { EarlyLoad } from './early-load.ts';
 import { discard, type InitialState, type Loaded, loadSteps } from './load.ts';
 import { joinsLog, type LocalAttempt, type LocalRepairDeps, loadOwnState } from './local-repair.ts';
@@ -156,6 +157,7 @@ export class Installer {
     let isPaused = views !== undefined;
     if (isPaused) applier.pause();
     try {
+      yield* this.#checkSuspects(anchor, () => this.#isOver(epoch));
       loaded = yield* this.#load(epoch, anchor, onRead);
       const manifest = manifestOf(loaded);
       this.#check(epoch, loaded);
@@ -174,6 +176,21 @@ export class Installer {
       throw error;
     }
     this.#replace(loaded);
+  }
+
+  /** Refuses a checkpoint that needs a chunk which still cannot be read. A store's commit need only check that chunks are present. */
+  *#checkSuspects({ at, root }: Anchor, isCancelled: () => boolean): Steps<void> {
+    const deps = this.#deps;
+    if (deps.views === undefined) return;
+    const { suspects } = deps.views;
+    for (const name of suspects) if (!deps.store.has(name)) suspects.delete(name);
+    yield* removeIntact(deps, suspects, isCancelled);
+    if (suspects.size === 0) return;
+    const parts = yield* findLostChunks(deps, root, { reads: (name) => suspects.has(name), isCancelled });
+    const [part] = parts;
+    if (part === undefined) return;
+    const text = `chunk ${part} of the checkpoint at ${showCursor(at)} cannot be read`;
+    throw new SmaltiError('SYNC_REFUSED', text, { details: { part, parts } });
   }
 
   *#load(epoch: number, anchor: Anchor, onRead: () => void): Steps<Loaded> {

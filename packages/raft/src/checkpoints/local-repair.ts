@@ -1,4 +1,4 @@
-import type { Cursor, Index, SnapshotStore } from '@smalti/core';
+import type { ChunkName, Cursor, Index, SnapshotStore } from '@smalti/core';
 import type { Steps } from '@smalti/core/steps';
 import type { GenesisEntry } from '../founding/bootstrap.ts';
 import type { Driver } from '../group/driver.ts';
@@ -51,8 +51,7 @@ export function* loadOwnState(
 ): Steps<Loaded | InitialState | null> {
   const { store, driver, machine, views } = deps;
   // The store still has a chunk that was unreadable, or that only failed the check against its parent.
-  const suspect = views?.damage?.part;
-  const check = { reads: (name: string) => name === suspect, isCancelled: isOver };
+  const check = { reads: (name: ChunkName) => views?.suspects.has(name) === true, isCancelled: isOver };
   for (const { anchor: at, root, agreed } of store.manifests().toReversed()) {
     if (!agreed || !joinsLog(driver, at)) continue;
     const lost = yield* findLostChunks(deps, root, check);

@@ -184,7 +184,7 @@ export class Pager {
       lease.release();
       if (check.isCancelled()) return;
       this.#check = null;
-      if (lost != null) paging.views.report(lost);
+      for (const damage of lost ?? []) paging.views.report(damage);
       context.wake();
     });
   }

@@ -117,6 +117,10 @@ export class Quarantine {
     return this.#isUnreadable;
   }
 
+  get isRepairFailing(): boolean {
+    return this.#repair?.isFailing === true;
+  }
+
   #beginRepair(at: Cursor, damage: SmaltiError, now: number): void {
     this.#isUnreadable = true;
     if (this.#why !== null) return;

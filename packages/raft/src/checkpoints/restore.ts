@@ -3,6 +3,7 @@ import {
   CheckpointCutter,
   DecodeError,
   type GroupLog,
+  type Index,
   itemSource,
   type Manifest,
   membersOf,
@@ -13,6 +14,7 @@ import {
   type StoreCallback,
   showCursor,
   type Term,
+  versionsOf,
 } from '@smalti/core';
 import { call, run, type Steps } from '@smalti/core/steps';
 import { configurationOf } from '../engine/log/log.ts';
@@ -28,6 +30,7 @@ import {
   type Loaded,
   loadSteps,
 } from './load.ts';
+import { findSupportedCheckpoint } from './supported-checkpoint.ts';
 
 /** The state from which a replica starts. */
 export type Restored =
@@ -111,16 +114,37 @@ function* restoreSteps(deps: RestoreDeps): Steps<Restored> {
       return { type: 'checkpoint', loaded };
     } catch (error) {
       if (damage !== null && isUnsupported(error)) break;
+      const later =
+        damage === null && isUnsupported(error) ? yield* needsLaterState(deps, anchor.at.index) : null;
+      if (later !== null) return later;
       if (!isDamage(error)) throw error;
       deps.note(`${error.message}; ignoring it`);
       damage ??= error;
     }
   }
+  return yield* withoutCheckpoint(deps, damage);
+}
+
+function* withoutCheckpoint(deps: RestoreDeps, damage: SmaltiError | null): Steps<Restored> {
+  const { log, machine } = deps;
   if (log.base.index > 0) return yield* needsState(deps, damage);
-  const genesisEntry = damage === null ? null : storedGenesisEntry(deps);
-  if (genesisEntry !== null && !canReplayFromStart(deps.machine, genesisEntry))
-    return yield* needsState(deps, damage);
-  return { type: 'log' };
+  const genesisEntry = versionsOf(machine).oldest > 1 ? storedGenesisEntry(deps) : null;
+  if (genesisEntry === null || canReplayFromStart(machine, genesisEntry)) return { type: 'log' };
+  if (damage !== null) return yield* needsState(deps, damage);
+  return (yield* needsLaterState(deps, log.base.index)) ?? { type: 'log' };
+}
+
+/**
+ * Handles a state at `index` whose machine version is dropped. A store hides a checkpoint whose manifest is damaged, so only the log
+ * shows whether the peers have a later one. Returns null if they have none, or if this node could not install it.
+ */
+function* needsLaterState(deps: RestoreDeps, index: Index): Steps<Restored | null> {
+  if (deps.store.durable === false || isOnlyMember(deps.self, deps.log)) return null;
+  const anchor = yield* findSupportedCheckpoint(deps.log, index, versionsOf(deps.machine));
+  const genesisEntry = anchor === null ? null : storedGenesisEntry(deps);
+  if (anchor === null || genesisEntry === null) return null;
+  const text = `the checkpoint at ${showCursor(anchor.at)} is missing, and the state before it has a version below the state machine's oldestVersion`;
+  return { type: 'needs-state', genesisEntry, anchor, why: new SmaltiError('STORAGE_CORRUPT', text) };
 }
 
 /**
@@ -183,7 +207,8 @@ function* needsState(deps: RestoreDeps, damage: SmaltiError | null): Steps<Resto
   if (newest === undefined || genesisEntry === null) {
     const text =
       `the log starts after ${showCursor(deps.log.base)}, and no checkpoint of the earlier entries is ` +
-      'readable: give this node its checkpoint store, or an empty directory so that it rejoins';
+      'readable: give this node its checkpoint store, or an empty directory so that it rejoins. ' +
+      'After a read error, first check the disk and start the node again';
     throw new SmaltiError('STORAGE_CORRUPT', text, { cause: damage });
   }
   const strange = foreignClusterError(deps.log, anchorOf(newest), genesisEntry);

@@ -32,8 +32,8 @@ export function syncPortOf(group: GroupComponents, replica: ReplicaComponents): 
     engineSession: (epoch) => {
       const { syncSession } = driver;
       return syncSession?.epoch === epoch
-        ? new DrivenSession(driver, installer, syncSession, machine.views !== null, () =>
-            replica.work.syncAdvanced(),
+        ? new DrivenSession(driver, installer, syncSession, machine.views !== null, (hasFetched) =>
+            replica.work.syncAdvanced(hasFetched),
           )
         : null;
     },

@@ -11,7 +11,7 @@ export interface ReplicaWorkDeps {
     'commit' | 'syncSession' | 'durable' | 'lacksEntries' | 'isFull' | 'pendingWrites' | 'finishedWrites'
   >;
   readonly applier: Pick<Applier, 'at' | 'paused' | 'stopped'>;
-  readonly checkpoints: Pick<Checkpointer, 'cutting' | 'pager' | 'isQuarantined'> | null;
+  readonly checkpoints: Pick<Checkpointer, 'cutting' | 'pager' | 'isQuarantined' | 'isRepairFailing'> | null;
   readonly skipsInLog: Pick<SkipsInLog, 'searchedEntries'>;
   /** The views of a paged state. A state machine reads them while it rebuilds its own database. */
   readonly views: { readonly coldReads: number } | undefined;
@@ -24,6 +24,7 @@ const NO_PROGRESS = {
   applied: 0,
   searched: 0,
   sync: 0,
+  fetched: 0,
   arrivals: 0,
   viewReads: 0,
   cut: 0,
@@ -40,15 +41,17 @@ export class ReplicaWork implements WorkSource {
   readonly #deps: ReplicaWorkDeps;
   #counters = NO_PROGRESS;
   #syncSteps = 0;
+  #fetches = 0;
   #arrivals = 0;
 
   constructor(deps: ReplicaWorkDeps) {
     this.#deps = deps;
   }
 
-  /** Records a step of a catch-up, an install or a repair. */
-  syncAdvanced(): void {
+  /** Records a step of a catch-up, an install or a repair. `hasFetched` is true if the step has stored missing data. */
+  syncAdvanced(hasFetched = false): void {
     this.#syncSteps += 1;
+    if (hasFetched) this.#fetches += 1;
   }
 
   /** Records that more bytes of a large message from the leader have arrived. */
@@ -70,6 +73,7 @@ export class ReplicaWork implements WorkSource {
       applied: applier.at.index,
       searched: skipsInLog.searchedEntries,
       sync: this.#syncSteps,
+      fetched: this.#fetches,
       arrivals: this.#arrivals,
       viewReads: views?.coldReads ?? 0,
       cut: checkpoints?.cutting.steps ?? 0,
@@ -129,6 +133,8 @@ export class ReplicaWork implements WorkSource {
   }
 
   #hasSynced(moved: Moved): boolean {
+    // Each retry of a repair reads the same chunks again.
+    if (this.#deps.checkpoints?.isRepairFailing) return moved('fetched');
     return moved('sync') || (this.#deps.applier.paused && moved('viewReads'));
   }
 

@@ -69,7 +69,9 @@ export interface SnapshotStore {
   getNow?(name: ChunkName): Uint8Array | null;
   /**
    * Stores a batch of chunks. All are on disk when `done` reports success, and any subset may be after an error. Putting an existing chunk
-   * writes nothing. Fails with `STORAGE_CORRUPT`, storing nothing, if a name is not the hash of its bytes. Bytes that `isNameOf` has
+   * writes nothing, unless the stored copy is unreadable: the put must then replace it.
+   *
+   * Fails with `STORAGE_CORRUPT`, storing nothing, if a name is not the hash of its bytes. Bytes that `isNameOf` has
    * verified need not be hashed again.
    *
    * The caller does not modify the bytes until `done` is called, but may overwrite them afterwards. A store that keeps chunks in memory must
@@ -79,7 +81,8 @@ export interface SnapshotStore {
   /**
    * Records a checkpoint, durably when `done` reports success. Every chunk that is reachable from the root must already be stored,
    * and protected by a manifest or
-   * a lease. Otherwise the call changes nothing and fails with `STORAGE_RANGE`, naming a missing chunk in `details.part`.
+   * a lease. Otherwise the call changes nothing and fails with `STORAGE_RANGE`, naming a missing chunk in `details.part`. It may list
+   * more in `details.parts`, which a repair then fetches together.
    *
    * Called once when a checkpoint is complete, and again when a majority has agreed on its root hash. The second call replaces the manifest
    * at the same index.

@@ -38,6 +38,8 @@ export class CheckpointViews {
   onDamage: () => void = () => {};
   /** The format of the checkpoint that was opened last, or null. */
   format: CheckpointFormat | null = null;
+  /** The chunks whose read has failed. The store may still claim to have them, so a repair reads them again, and prunes this set. */
+  readonly suspects = new Set<ChunkName>();
   readonly #deps: CheckpointViewsDeps;
   readonly #source: ChunkSource;
   #initialItems: readonly SnapshotItem[] = [];
@@ -76,6 +78,7 @@ export class CheckpointViews {
   /** Records that a chunk of the state is damaged or missing. */
   report(error: DamagedChunk): void {
     this.#damage = error;
+    this.suspects.add(error.part);
     this.onDamage();
   }
 
