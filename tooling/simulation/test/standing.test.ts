@@ -8,6 +8,7 @@ import { onlineIsComplete } from '../src/invariants/online-is-complete.ts';
 import { readyIsTrue } from '../src/invariants/ready-is-true.ts';
 import { statusIsTrue } from '../src/invariants/status-is-true.ts';
 import type { HealthySince, WatchMaker } from '../src/observe/watch.ts';
+import { Budget } from '../src/world/budget.ts';
 import { MEMBERS, rootOf, Scene } from './scene.ts';
 
 /** Returns an invariant's verdict on events that follow a healthy history. */
@@ -98,6 +99,18 @@ describe('agreed checkpoints are complete', () => {
     expect(after(agreedCheckpointsAreWhole, looks(true))).toBeNull();
     expect(after(agreedCheckpointsAreWhole, looks(false))).toContain('lacks its chunk');
     expect(after(agreedCheckpointsAreWhole, looks(false, true))).toBeNull();
+  });
+
+  it('excuses only the corrupted chunks after damage on all nodes', () => {
+    const rots = (chunk: number) => (scene: Scene) => {
+      expect(new Budget(scene.truth, false).rotAll(['n1'])).toBe(true);
+      scene.truth.checkpoints.rotted('n1', rootOf(chunk));
+      scene.checkpoint(rootOf(2));
+      scene.time += 5_000;
+      scene.truth.looked('n1', (name) => name !== rootOf(2));
+    };
+    expect(after(agreedCheckpointsAreWhole, rots(2))).toBeNull();
+    expect(after(agreedCheckpointsAreWhole, rots(3))).toContain('lacks its chunk');
   });
 });
 

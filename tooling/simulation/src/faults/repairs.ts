@@ -35,6 +35,7 @@ function rotDifferentChunks(world: World, members: readonly Member[], random: Si
       if (intact.length === 0) continue;
       const chunk = random.pick(intact);
       taken.add(chunk);
+      checkpoints.rotted(member.id, chunk);
       rot(member, bitsOfChunk(member.sim.disk, chunk, 0));
       world.tell(`chunk ${chunk.slice(0, 6)} of the checkpoint at ${anchor.index} rots on ${member.id}`);
     }

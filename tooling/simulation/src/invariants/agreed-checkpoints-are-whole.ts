@@ -1,4 +1,4 @@
-import type { Manifest } from '@smalti/core';
+import type { ChunkName, Manifest } from '@smalti/core';
 import type { WatchMaker } from '../observe/watch.ts';
 
 /** The interval at which everything is rechecked even without changes, in milliseconds. */
@@ -16,6 +16,10 @@ export const agreedCheckpointsAreWhole: WatchMaker = (truth) => {
   const agreedOf = (node: string): readonly Manifest[] => {
     const isDamaged = checkpoints.rotten.has(node) || truth.mirror(node).damaged;
     return isDamaged ? [] : checkpoints.of(node).filter(({ agreed }) => agreed);
+  };
+  const intactOf = (node: string, { root }: Manifest): readonly ChunkName[] => {
+    const rotten = checkpoints.rottenChunksOf(node);
+    return checkpoints.chunksOf(root).filter((chunk) => !rotten.includes(chunk));
   };
   const lacks = (node: string, { anchor }: Manifest, what: string): void => {
     truth.violate(name, `${node} holds the agreed checkpoint at ${anchor.index}, and ${what}`);
@@ -35,13 +39,13 @@ export const agreedCheckpointsAreWhole: WatchMaker = (truth) => {
       if (truth.now < (lookedAt.get(node) ?? Number.NEGATIVE_INFINITY) + AGAIN_MS) return;
       lookedAt.set(node, truth.now);
       for (const manifest of agreedOf(node)) {
-        const missing = checkpoints.chunksOf(manifest.root).find((chunk) => !has(chunk));
+        const missing = intactOf(node, manifest).find((chunk) => !has(chunk));
         if (missing !== undefined) lacks(node, manifest, `lacks its chunk ${missing.slice(0, 6)}`);
       }
     },
     rests: (node, { read }) => {
       for (const manifest of agreedOf(node)) {
-        for (const chunk of checkpoints.chunksOf(manifest.root)) {
+        for (const chunk of intactOf(node, manifest)) {
           read(chunk, (bytes) => {
             if (bytes === null) lacks(node, manifest, `cannot read its chunk ${chunk.slice(0, 6)}`);
           });

@@ -17,7 +17,7 @@ export const leasesHold: WatchMaker = (truth) => {
     looked: (node, has) => {
       if (truth.checkpoints.rotten.has(node) || truth.mirror(node).damaged) return;
       for (const { peer, at, root } of truth.leases.of(node, truth.now)) {
-        if (!has(root))
+        if (!has(root) && !truth.checkpoints.rottenChunksOf(node).includes(root))
           truth.violate(
             name,
             `${node} no longer has the checkpoint at ${at.index}, which ${peer} is fetching`,

@@ -34,7 +34,7 @@ export const prunedBehindCheckpoints: WatchMaker = (truth) => {
         );
     },
     opening: (node, { base }) => {
-      if (truth.mirror(node).damaged || checkpoints.rotten.has(node)) return;
+      if (truth.mirror(node).damaged) return;
       judge(node, base.index, `comes back with a log that begins after ${base.index}`);
     },
   };

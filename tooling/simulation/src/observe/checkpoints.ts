@@ -18,8 +18,10 @@ export class Checkpoints {
   readonly doubtful = new Map<ChunkName, Place>();
   /** The header of every checkpoint whose root chunk any store has received, by root hash. */
   readonly headers = new Map<ChunkName, CheckpointRoot>();
-  /** The nodes whose checkpoints a fault has corrupted. */
+  /** The nodes whose checkpoints a fault has corrupted in any chunk. */
   readonly rotten = new Set<string>();
+  /** For each node, the single chunks that a fault has corrupted. They excuse the loss of no other chunk. */
+  readonly #rottenChunks = new Map<string, readonly ChunkName[]>();
   /**
    * Counters for: checkpoint marker and outcome entries written by leaders; log resets to a checkpoint; starts from a checkpoint;
    * compacted entries; and pack files that garbage collection removed or rewrote.
@@ -174,8 +176,22 @@ export class Checkpoints {
     );
   }
 
+  rotted(node: string, chunk: ChunkName): void {
+    this.#rottenChunks.set(node, [...this.rottenChunksOf(node), chunk]);
+  }
+
+  rottenChunksOf(node: string): readonly ChunkName[] {
+    return this.#rottenChunks.get(node) ?? [];
+  }
+
+  /** Returns true if a fault has corrupted any of the node's chunks. */
+  hasDamage(node: string): boolean {
+    return this.rotten.has(node) || this.#rottenChunks.has(node);
+  }
+
   wiped(node: string): void {
     this.#of.delete(node);
     this.rotten.delete(node);
+    this.#rottenChunks.delete(node);
   }
 }

@@ -152,7 +152,7 @@ class Run {
     // Do not recover from a node with a damaged disk. It is unknown which data such a node lacks, and the node may not have noticed the
     // damage.
     const successor = this.#expected.find(
-      ({ id }) => !truth.mirror(id).damaged && !truth.checkpoints.rotten.has(id),
+      ({ id }) => !truth.mirror(id).damaged && !truth.checkpoints.hasDamage(id),
     );
     await this.#close();
     if (successor !== undefined && this.#plan.settings.succeeds === true) await this.#succeed(successor);

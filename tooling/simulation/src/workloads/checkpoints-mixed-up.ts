@@ -35,7 +35,7 @@ export const checkpointsMixedUp: Workload = {
 };
 
 function isWhole({ truth }: World, { id, live, excused, sim: { disk } }: Member): boolean {
-  const isDamaged = truth.mirror(id).damaged || truth.checkpoints.rotten.has(id) || excused;
+  const isDamaged = truth.mirror(id).damaged || truth.checkpoints.hasDamage(id) || excused;
   return live !== null && !isDamaged && disk.plannedFaults === 0;
 }
 

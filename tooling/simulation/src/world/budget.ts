@@ -60,21 +60,17 @@ export class Budget {
   rot(node: string): boolean {
     const { key } = this.#truth.mirror(node);
     if (key === null || !this.#fits(key, [], this.#rotten)) return false;
-    this.#countRotten(node);
+    this.#rotten.add(key);
+    this.#truth.checkpoints.rotten.add(node);
     return true;
   }
 
-  /** Like {@link rot} for all these nodes, if no checkpoint is corrupt yet. The caller must corrupt different chunks on each. */
+  /** Like {@link rot} for all these nodes, if no checkpoint is corrupt yet. The caller must corrupt different chunks on each, and record them. */
   rotAll(nodes: readonly string[]): boolean {
     if (this.#rotten.size > 0 || this.#spent.size > 0 || this.#changed.length > 0) return false;
-    for (const node of nodes) this.#countRotten(node);
+    for (const { key } of nodes.map((node) => this.#truth.mirror(node)))
+      if (key !== null) this.#rotten.add(key);
     return true;
-  }
-
-  #countRotten(node: string): void {
-    const { key } = this.#truth.mirror(node);
-    if (key !== null) this.#rotten.add(key);
-    this.#truth.checkpoints.rotten.add(node);
   }
 
   /** Returns true if the node's state may be corrupted. Most other nodes must have correct states. */

@@ -150,7 +150,9 @@ export class PagedProcess implements PagedHooks {
       this.#world.starting -= 1;
       this.beforeRepair = null;
     });
-    const isInjected = [...this.#unread].some((chunk) => message.includes(chunk));
+    const isInjected = [...this.#unread, ...truth.checkpoints.rottenChunksOf(id)].some((chunk) =>
+      message.includes(chunk),
+    );
     if (!isInjected && !truth.checkpoints.rotten.has(id) && !truth.mirror(id).damaged)
       this.#violate('a view keeps its chunks', `has a sound disk, but reports: ${message}`);
   }
