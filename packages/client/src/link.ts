@@ -62,6 +62,8 @@ const MAX_SLOWNESS = 16;
 const USUAL_ROUND_TRIP_MS = 750;
 /** A frame counts as slow if its parts have been arriving for this long. */
 const SLOW_FRAME_MS = 250;
+/** The codes of a call that has timed out on a node. It is `OFFLINE` if the node has no leader. */
+const TIMEOUT_CODES: ReadonlySet<string> = new Set(['OFFLINE', 'TIMEOUT', 'UNKNOWN_OUTCOME']);
 const NO_TICKET = 'the ticket function has not returned';
 const ERROR_TEXT =
   'the ticket function seems to have returned an error message; make it throw if its request fails';
@@ -216,6 +218,10 @@ export class Link {
     const error = typeof trouble === 'string' ? new Error(trouble) : trouble;
     const lacksTicket = this.credentials.isWaiting;
     const isErrorText = isRefusal(error) && error.code === 'DENIED' && this.credentials.isErrorText;
+    // A node ends the connection when a call times out. If the search has found no better node in that time, the client stays.
+    const stays =
+      this.#search.hasProbedAll && !this.isServed && TIMEOUT_CODES.has((error as SmaltiError).code);
+    if (stays) this.#failures = 0;
     this.lastError = error;
     this.#errors.set(this.url, error);
     this.#hangUp();
@@ -225,7 +231,7 @@ export class Link {
       return;
     }
     // A node that has not seen a ticket keeps its turn.
-    if (!lacksTicket) this.#urlAt = (this.#urlAt + 1) % urls.length;
+    if (!lacksTicket && !stays) this.#urlAt = (this.#urlAt + 1) % urls.length;
     const rounds = Math.floor(this.#failures++ / urls.length);
     const isFirstRound = this.cluster === '' && rounds === 0;
     const delayMs =

@@ -44,6 +44,11 @@ export class NodeSearch {
     this.#urls = urls;
   }
 
+  /** True once this search has probed every other address. */
+  get hasProbedAll(): boolean {
+    return this.#attempts >= this.#urls.length;
+  }
+
   /** Probes the next address, except in the pause after each round. A single address is probed too, because it may be a balancer. */
   advance(options: ProbeOptions): void {
     const now = this.#platform.clock.now();

@@ -101,6 +101,19 @@ describe('a client whose node cannot serve', () => {
     expect(nodes.hellos.at(-1)?.ticket).toBe('new');
   });
 
+  it('reconnects at once to the same node if a timeout ends the connection, and no node is better', async () => {
+    const nodes = await watching();
+    nodes.isStalled = () => true;
+    await advance(60_000);
+    const closing = failureOf(new SmaltiError('TIMEOUT', 'timed out'));
+    nodes.respond = vi.fn().mockReturnValueOnce({ id: 0, closing });
+    void call(nodes, 'write', 10_000);
+    await advance(100);
+    expect(nodes.openSockets).not.toContain(1);
+    expect(nodes.state).toBe('no-leader');
+    expect(nodes.connection.link.url).toBe(FIRST);
+  });
+
   it('backs off if the node ends each connection at the first call', async () => {
     const nodes = await watching({ urls: [FIRST] });
     nodes.hasLeader = () => false;
