@@ -235,7 +235,8 @@ export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorDescription>> = {
   },
   STORAGE_FAILED: {
     about: 'storage',
-    meaning: 'A write or an fsync failed, so the content of the disk is unknown. The node stops.',
+    meaning:
+      'A write, an fsync or a read of the log failed, so the content of the disk is unknown. The node stops.',
     advice:
       'Restart the node with an empty directory on a working disk. It fetches everything from its peers.',
   },

@@ -1,0 +1,92 @@
+import type { DiskOperationKind, SimDisk, Simulation } from '@smalti/simulator';
+import type { DiskNode, StoreName } from './disk-node.ts';
+
+export const FAULT_MS = 15 * 60_000;
+
+interface Target {
+  readonly sim: Simulation;
+  readonly victim: DiskNode;
+  /** The ids of the other nodes, with the leader first. */
+  readonly peers: readonly string[];
+  /** Counts a disk operation or a message that has met the fault. */
+  hit(): void;
+}
+
+/** Starts a fault that will last `FAULT_MS`, and returns the function that ends it. */
+type Fault = (target: Target) => () => void;
+
+export const FAULTS = {
+  'the log hangs': delay('log', FAULT_MS),
+  'the log is slow': delay('log', 200),
+  'the log is very slow': delay('log', 4_000),
+  'the log is full': fail('log', 'full', ['write', 'allocate']),
+  'the log fails its reads': fail('log', 'io', ['read']),
+  'the checkpoint store hangs': delay('checkpoint store', FAULT_MS),
+  'the checkpoint store is slow': delay('checkpoint store', 200),
+  'the checkpoint store is full': fail('checkpoint store', 'full', ['write', 'allocate']),
+  'the checkpoint store fails its reads': fail('checkpoint store', 'io', ['read']),
+  'the links are cut': cut,
+  'the link to the leader is cut': (target) => cut({ ...target, peers: target.peers.slice(0, 1) }),
+  'the links are slow': throttle,
+} satisfies Record<string, Fault>;
+
+export type FaultName = keyof typeof FAULTS;
+
+/** Makes each asynchronous disk operation take `ms`, or until the end of the fault. */
+function delay(store: StoreName, ms: number): Fault {
+  return ({ sim, victim, hit }) => {
+    const { disk } = victim.volumes[store];
+    const { latency } = disk;
+    const endAt = sim.now + FAULT_MS;
+    disk.latency = (operation) => {
+      hit();
+      return Math.min(ms, endAt - sim.now) + latency(operation);
+    };
+    return () => {
+      disk.latency = latency;
+    };
+  };
+}
+
+function fail(store: StoreName, code: 'full' | 'io', kinds: readonly DiskOperationKind[]): Fault {
+  return ({ victim, hit }) => {
+    const disk: SimDisk = victim.volumes[store].disk;
+    for (const kind of kinds) disk.fail({ kind, code, times: Number.POSITIVE_INFINITY });
+    const unsubscribe = disk.onOperation(({ kind }, stage) => {
+      if (stage === 'applied' && kinds.includes(kind)) hit();
+    });
+    return () => {
+      unsubscribe();
+      disk.clearFaults();
+    };
+  };
+}
+
+/** Cuts the links to the peers. Clients still reach the victim. */
+function cut({ sim: { network }, victim, peers, hit }: Target): () => void {
+  for (const peer of peers) network.cut(victim.id, peer);
+  const unsubscribe = network.onCut((...ends) => {
+    if (ends.includes(victim.id)) hit();
+  });
+  return () => {
+    unsubscribe();
+    network.heal();
+  };
+}
+
+/** Gives the links to the peers 64 kbit/s and a round trip of about 300 ms. */
+function throttle({ sim: { network }, victim, peers, hit }: Target): () => void {
+  const set = (conditions: Parameters<typeof network.setDirection>[2]): void => {
+    for (const peer of peers) {
+      network.setDirection(victim.id, peer, conditions);
+      network.setDirection(peer, victim.id, conditions);
+    }
+  };
+  set({ delay: [100, 200], bytesPerMs: 8 });
+  const { carry } = network;
+  network.carry = (from, to, ...rest) => {
+    if (from === victim.id && Number.isFinite(network.conditionsOf(from, to).bytesPerMs)) hit();
+    return carry.call(network, from, to, ...rest);
+  };
+  return () => set({});
+}

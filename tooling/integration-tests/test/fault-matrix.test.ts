@@ -1,0 +1,133 @@
+import { FIRST_SEED, THOROUGH } from '@smalti/config/thorough';
+import { expect, it } from 'vitest';
+import type { FaultName } from '../src/fault-matrix/faults.ts';
+import { runFault, type Victim } from '../src/fault-matrix/run.ts';
+
+/*
+ * Each test runs whole nodes under a light load, and inflicts one fault on them for 15 virtual minutes. One client starts on a victim, and a
+ * bystander on another node. Unpaged nodes run the keyspace, where the first client also holds a lock with the default TTL, and a watch.
+ */
+
+/** What the fault does to its victims. */
+type Effect =
+  /** They stay ready. */
+  | 'none'
+  | 'stalled'
+  | 'offline'
+  /** They cannot read their state, so they are stalled or offline, and turn their clients away. */
+  | 'no state'
+  /** Each leader steps down, because its writes take longer than `diskStallMs`. */
+  | 'no leader'
+  /** They stop with `STORAGE_FAILED`, as docs/reference/errors.md states. Only these rows restart a node. */
+  | 'documented stop';
+
+type Paging = 'paged' | 'unpaged';
+/** `report` must match each victim's `trouble` or one of its warnings. With null, the victims must have no trouble. */
+type Row = [FaultName, readonly Victim[], readonly Paging[], Effect, report: RegExp | null];
+
+const MINORITY: readonly Victim[] = ['the leader', 'a follower'];
+/** A sole voter has no links. */
+const WITH_PEERS: readonly Victim[] = [...MINORITY, 'all nodes'];
+const ANY: readonly Victim[] = [...WITH_PEERS, 'a sole voter'];
+const BOTH: readonly Paging[] = ['paged', 'unpaged'];
+
+const MATRIX: readonly Row[] = [
+  ['the log hangs', ANY, BOTH, 'stalled', /stalled.*log/],
+  ['the log is slow', ['the leader'], BOTH, 'none', /next leader because its disk is slow/],
+  ['the log is slow', ['a follower', 'all nodes', 'a sole voter'], BOTH, 'none', null],
+  ['the log is very slow', MINORITY, BOTH, 'stalled', /stalled.*log/],
+  ['the log is very slow', ['all nodes', 'a sole voter'], BOTH, 'no leader', /stalled.*log/],
+  ['the log is full', ANY, BOTH, 'stalled', /disk is full|disk space/],
+  ['the log fails its reads', ANY, BOTH, 'documented stop', /read of wal.*must stop/],
+
+  ['the checkpoint store hangs', ANY, ['paged'], 'stalled', /stalled.*checkpoint/],
+  ['the checkpoint store hangs', ANY, ['unpaged'], 'none', /storage-chunks has not called done/],
+  ['the checkpoint store is slow', ANY, BOTH, 'none', null],
+  ['the checkpoint store is full', ANY, ['paged'], 'stalled', /disk is full|disk space/],
+  ['the checkpoint store is full', ANY, ['unpaged'], 'none', /disk is full|disk space/],
+  ['the checkpoint store fails its reads', ANY, ['paged'], 'no state', /read/],
+  ['the checkpoint store fails its reads', ANY, ['unpaged'], 'none', /read/],
+
+  ['the links are cut', WITH_PEERS, BOTH, 'offline', /cannot connect to a peer/],
+  ['the link to the leader is cut', ['a follower'], BOTH, 'offline', /cannot connect to a peer/],
+  ['the links are slow', WITH_PEERS, BOTH, 'none', null],
+];
+
+/** The tests of the default run. */
+const SAMPLE = [
+  'the log hangs on the leader, unpaged',
+  'the checkpoint store is full on a follower, paged',
+  'the log fails its reads on a sole voter, unpaged',
+];
+
+/** A node is stalled after five seconds. A hand-over and the client's move follow. */
+const GRACE_MS = 10_000;
+const MAX_ELECTIONS = 3;
+/** If every leader has to step down, for its disk or to fetch chunks as a follower, the nodes take turns, at most every 15 seconds. */
+const MAX_TURNS = 60;
+/** Retries back off, so the end of a fault is not noticed at once. */
+const MAX_RECOVERY_MS = 30_000;
+
+const TESTS = MATRIX.flatMap(([fault, victims, pagings, effect, report]) =>
+  victims.flatMap((victim) =>
+    pagings.map(
+      (paging) => [`${fault} on ${victim}, ${paging}`, { fault, victim, paging, effect, report }] as const,
+    ),
+  ),
+);
+
+it('the sample names rows of the matrix', () => {
+  expect(TESTS.map(([title]) => title)).toEqual(expect.arrayContaining(SAMPLE));
+});
+
+it.each(TESTS.filter(([title]) => THOROUGH || SAMPLE.includes(title)))(
+  '%s',
+  { timeout: 300_000 },
+  async (_, { fault, victim, paging, effect, report }) => {
+    const isPaged = paging === 'paged';
+    const { during, after } = await runFault({ fault, victim, isPaged, seed: FIRST_SEED });
+    const hasHealthyMajority = MINORITY.includes(victim);
+
+    // Once two of three nodes have stopped, nothing commits, and the third may have nothing left to read.
+    const spared = effect === 'documented stop' && victim === 'all nodes' ? 1 : 0;
+    const struck = during.victims.filter(({ hits }) => hits > 0);
+    expect(struck.length, 'victims that met the fault').toBeGreaterThanOrEqual(
+      during.victims.length - spared,
+    );
+    for (const { id, states, troubles, warnings } of struck) {
+      const readiness = expect.soft(states, `the readiness of ${id}`);
+      if (effect === 'none') readiness.toEqual(['ready']);
+      else if (effect === 'no state' || effect === 'no leader') readiness.not.toContain('ready');
+      else if (effect === 'documented stop') readiness.toEqual(['STORAGE_FAILED']);
+      else readiness.toEqual([effect]);
+      if (report === null) expect.soft(troubles, `the trouble of ${id}`).toEqual([]);
+      else expect.soft([...troubles, ...warnings].join('\n'), `the reports of ${id}`).toMatch(report);
+    }
+    expect.soft(during.falselyStalled, 'healthy nodes that were reported as stalled').toEqual([]);
+    const takeTurns = effect === 'no leader' || (effect === 'no state' && victim === 'all nodes');
+    const maxElections = takeTurns ? MAX_TURNS : victim === 'a follower' ? 0 : MAX_ELECTIONS;
+    expect.soft(during.elections, 'elections').toBeLessThanOrEqual(maxElections);
+
+    if (hasHealthyMajority || effect === 'none') {
+      expect.soft(during.bystanderOutageMs, "the bystander's longest outage").toBeLessThan(GRACE_MS);
+      expect.soft(during.clientOutageMs, "the client's longest outage").toBeLessThan(GRACE_MS);
+      if (!isPaged) {
+        expect.soft(during.longestWatchDelayMs, "the watch's longest delay").toBeLessThan(GRACE_MS);
+        expect.soft(during.hasLostLock, 'the lock was lost').toBe(false);
+      }
+    }
+    if (hasHealthyMajority)
+      expect.soft(during.clientUsedVictim, 'the client uses the victim').toBe(effect === 'none');
+    const isTurnedAway = !hasHealthyMajority && (effect === 'no state' || effect === 'documented stop');
+    if (!isTurnedAway) expect.soft(during.clientNodes, 'the nodes that the client uses').toHaveLength(1);
+
+    expect
+      .soft(after.restarted, 'restarted nodes')
+      .toEqual(effect === 'documented stop' ? struck.map(({ id }) => id) : []);
+    expect.soft(after.failingMs, 'the time until writes succeed again').toBeLessThan(MAX_RECOVERY_MS);
+    expect.soft(after.alarms, 'alarms after the fault').toEqual([]);
+    expect.soft(after.lostWrites, 'acknowledged writes that a node lacks').toEqual([]);
+    expect.soft(after.checkpointError, 'the error of a new checkpoint').toBeNull();
+    if (!isPaged) expect.soft(after.unwatchedWrites, 'writes that the watch has missed').toEqual([]);
+  },
+);
