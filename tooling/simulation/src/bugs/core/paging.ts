@@ -100,7 +100,7 @@ export const PAGING: readonly Bug[] = [
   ...bySeeds(/^an unverified state is never used: .* after it had reached/, {
     'reads-during-replay': {
       what: 'A repaired node answers weak reads before it has applied as much as before',
-      seed: 8,
+      seed: 14,
       marks: { 'serves-from': 'Number.POSITIVE_INFINITY' },
     },
   }),
