@@ -12,6 +12,7 @@ describe('plans that once caused a violation now pass', () => {
     const plan = JSON.parse(readFileSync(join(FOLDER, file), 'utf8')) as Plan;
     const outcome = await runPlan(plan);
     expect(outcome.violation?.what ?? '', timelineOf(outcome).join('\n')).toBe('');
-    for (const { fault } of plan.faults) expect(outcome.counts.faults[fault], fault).toBeGreaterThan(0);
+    const missed = plan.faults.filter(({ fault }) => !outcome.counts.faults[fault]);
+    expect(missed, 'faults that were never injected').toEqual([]);
   });
 });

@@ -105,8 +105,8 @@ export const BUGS: readonly Bug[] = [
     'grows-beside-a-silent-voter': {
       what: 'The autopilot enlarges the voter set while a voter is unreachable',
       file: 'packages/raft/src/members/policy.ts',
-      find: 'silentMs > 0 || leaving)',
-      replace: 'silentMs < 0 || leaving)',
+      find: 'downMs(voter) > 0 || voter.leaving)',
+      replace: 'downMs(voter) < 0 || voter.leaving)',
       also: [
         {
           file: 'packages/raft/src/members/policy.ts',

@@ -51,6 +51,8 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'storage-wal/options',
   ],
   'an actual or assumed cost, which bounds nothing on its own': [
+    'core/link-session:SLOW_FRAME_MS',
+    'sync-kit/request-table:MIN_FAST_RESPONSE_BYTES',
     'core/checkpoint-cutter',
     'core/session-limits:REPLY_OVERHEAD',
     'raft/entry-window:OVERHEAD_BYTES',
@@ -154,6 +156,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'raft/core',
   ],
   'a performance tuning that does not affect behaviour': [
+    'raft/supported-checkpoint',
     'core/head-room',
     'raft/applier:MAX_BATCH_MS',
     'core/byte-writer:SHORT_BYTES',

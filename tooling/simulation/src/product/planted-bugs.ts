@@ -417,8 +417,8 @@ export const BUGS: readonly Bug[] = [
       'new-number-on-resend': {
         what: 'A write that is resent is followed by a copy with a new number',
         file: CALLS,
-        find: 'for (const call of this.#sent.values()) this.#transmit(call, false);',
-        replace: `for (const call of this.#sent.values()) this.#transmit(call, false);
+        find: 'for (const call of this.#sent.values()) if (call.lane !== this.#renewals) this.#transmit(call, false);',
+        replace: `for (const call of this.#sent.values()) if (call.lane !== this.#renewals) this.#transmit(call, false);
     for (const { spec, sequence } of [...this.#sent.values()]) if (sequence > 0) this.call(spec).catch(() => {});`,
       },
       'timeout-means-not-applied': {
