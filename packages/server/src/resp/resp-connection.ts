@@ -397,7 +397,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
 
   /** Returns true if a reply was sent since {@link leave}, and the client is not in the middle of a request or transaction. */
   #isQuiet(): boolean {
-    return this.#answered && this.#parser.between && !this.state.transaction.open;
+    return this.#answered && this.#parser.between && !this.state.transaction.hasBegun;
   }
 
   /** While a request blocks or is in a write batch shared with other clients, later requests are buffered but not started. */

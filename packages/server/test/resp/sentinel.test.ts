@@ -3,7 +3,7 @@ import type { KvOverview } from '@smalti/node/internal';
 import { nodeClock, nodeRandom } from '@smalti/platform-node';
 import type { GroupEvent } from '@smalti/raft';
 import { Redis } from 'ioredis';
-import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { RespServer } from '../../src/resp/resp-server.ts';
 import { DISK_STALL, FakeGroup, fakeService } from '../support/fake-group.ts';
 import { RawClient, request } from '../support/raw-client.ts';
@@ -300,4 +300,14 @@ describe('a connection for data', () => {
     stall('n1');
     expect(await survives()).toBe(true);
   });
+});
+
+it('lets a transaction that has begun with WATCH end before a stopping node sends its client away', async () => {
+  await client.watch('balance');
+  vi.useFakeTimers({ toFake: ['setTimeout'] });
+  const drained = server.drain(60_000);
+  vi.useRealTimers();
+  await client.get('balance');
+  expect(await client.multi().set('balance', 1).exec()).toEqual([[null, 'OK']]);
+  await drained;
 });
