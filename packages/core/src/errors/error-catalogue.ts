@@ -238,7 +238,7 @@ export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorDescription>> = {
     meaning:
       'A write, an fsync or a read of the log failed, so the content of the disk is unknown. The node stops.',
     advice:
-      'Restart the node with an empty directory on a working disk. It fetches everything from its peers.',
+      'Check the disk, and start the node again. If that fails and a majority of the voters is healthy, give it an empty directory on a working disk.',
   },
   STORAGE_CLOSED: {
     about: 'storage',
