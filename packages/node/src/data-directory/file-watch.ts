@@ -117,7 +117,7 @@ export class FileWatch {
     let isLost = true;
     try {
       const { ino, size } = await this.#stat(path);
-      if (!file.isInodeFinal && !file.isLost) {
+      if (file.inode === undefined || (!file.isInodeFinal && !file.isLost)) {
         file.inode = ino;
         file.isInodeFinal = size > 0;
       }
