@@ -50,14 +50,19 @@ export class DamageRepair {
     return this.#local === 'running' && this.#localAttempts === 0;
   }
 
-  /** True once a local attempt has failed, except during the first sync session. */
+  /** True once a local attempt has failed, except during the first sync session, or one that fetches more than all before it. */
   get isFailing(): boolean {
     return this.#localAttempts > 0 && (this.#hasSessionFailed || this.#port.sync()?.session == null);
   }
 
   /** Starts a local attempt if one is due. @returns the milliseconds until the next check is needed, unless an event comes first. */
   poll(now: number): number {
-    this.#hasSessionFailed ||= this.#port.sync()?.failure != null;
+    const sync = this.#port.sync();
+    const bytes = sync?.session?.progress?.bytesDone ?? 0;
+    if (bytes > this.#progress.bytes) {
+      this.#progress = { bytes, at: now };
+      this.#hasSessionFailed = false;
+    } else if (sync?.session === null && sync.failure !== null) this.#hasSessionFailed = true;
     if (this.#local === 'running') return Number.POSITIVE_INFINITY;
     if (this.#local === 'ended')
       this.#localAt = now + backoffMs(FIRST_PAUSE_MS, ++this.#localAttempts, MAX_PAUSE_MS);
@@ -76,8 +81,6 @@ export class DamageRepair {
   #peersTimeOutAt(now: number): number {
     const sync = this.#port.sync();
     if (sync?.failure !== null || !this.#port.hasPeers()) return now;
-    const bytes = sync.session?.progress?.bytesDone ?? 0;
-    if (bytes > this.#progress.bytes) this.#progress = { bytes, at: now };
     return this.#progress.at + PEER_TIMEOUT_MS;
   }
 

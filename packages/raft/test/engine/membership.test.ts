@@ -45,6 +45,20 @@ it('H33: a node counts as removed even if it has the entry that removed it', () 
   expect(cluster.node('a').engine.view.removed).toBe(false);
 });
 
+it('a removal waits for a voter that answers heartbeats, but stores nothing and reports no stall', () => {
+  const cluster = new Cluster({ size: 4 });
+  cluster.elect('a');
+  cluster.run(50);
+  cluster.fate = (_, to, { type }) => (to === 'c' && type !== 'heartbeat' ? [] : [1]);
+  expect(cluster.change('a', [{ type: 'remove', node: 'd' }])).toBeTypeOf('number');
+  cluster.run(2 * TIMING.electionMinMs);
+  const removeHealthy = () => cluster.change('a', [{ type: 'remove', node: 'b' }]);
+  expect(removeHealthy()).toMatchObject({ reason: 'not-caught-up', text: expect.stringContaining('need c') });
+  cluster.fate = () => [1];
+  cluster.run(2 * TIMING.electionMinMs);
+  expect(removeHealthy()).toBeTypeOf('number');
+});
+
 describe('a leader that dies when only one node has the entry that ends a change', () => {
   /** Node d replaces c in the group a, b, c. The configuration entry reaches only c, and then a crashes. */
   function interrupted(): Cluster {
