@@ -45,8 +45,8 @@ const MATRIX: readonly Row[] = [
   ['the checkpoint store is slow', ANY, BOTH, 'none', null],
   ['the checkpoint store is full', ANY, ['paged'], 'stalled', /disk is full|disk space/],
   ['the checkpoint store is full', ANY, ['unpaged'], 'none', /disk is full|disk space/],
-  ['the checkpoint store fails its reads', ANY, ['paged'], 'no state', /read/],
-  ['the checkpoint store fails its reads', ANY, ['unpaged'], 'none', /read/],
+  ['the checkpoint store fails its reads', ANY, ['paged'], 'no state', /\bread\b/],
+  ['the checkpoint store fails its reads', ANY, ['unpaged'], 'none', /\bread\b/],
 
   ['the links are cut', WITH_PEERS, BOTH, 'offline', /cannot connect to a peer/],
   ['the link to the leader is cut', ['a follower'], BOTH, 'offline', /cannot connect to a peer/],
@@ -100,8 +100,13 @@ it.each(TESTS.filter(([title]) => THOROUGH || SAMPLE.includes(title)))(
       else if (effect === 'no state' || effect === 'no leader') readiness.not.toContain('ready');
       else if (effect === 'documented stop') readiness.toEqual(['STORAGE_FAILED']);
       else readiness.toEqual([effect]);
-      if (report === null) expect.soft(troubles, `the trouble of ${id}`).toEqual([]);
+      if (report === null) expect.soft(troubles, `the trouble of ${id}`).toEqual([null]);
       else expect.soft([...troubles, ...warnings].join('\n'), `the reports of ${id}`).toMatch(report);
+      if (effect === 'stalled')
+        for (const trouble of troubles)
+          expect.soft(String(trouble), `the trouble of ${id}`).toMatch(report as RegExp);
+      if (effect === 'none')
+        expect.soft(warnings.join('\n'), `the warnings of ${id}`).not.toContain('is stalled');
     }
     expect.soft(during.falselyStalled, 'healthy nodes that were reported as stalled').toEqual([]);
     const takeTurns = effect === 'no leader' || (effect === 'no state' && victim === 'all nodes');
@@ -111,6 +116,7 @@ it.each(TESTS.filter(([title]) => THOROUGH || SAMPLE.includes(title)))(
     if (hasHealthyMajority || effect === 'none') {
       expect.soft(during.bystanderOutageMs, "the bystander's longest outage").toBeLessThan(GRACE_MS);
       expect.soft(during.clientOutageMs, "the client's longest outage").toBeLessThan(GRACE_MS);
+      expect.soft(after.failedWrites, 'writes that failed').toBe(0);
       if (!isPaged) {
         expect.soft(during.longestWatchDelayMs, "the watch's longest delay").toBeLessThan(GRACE_MS);
         expect.soft(during.hasLostLock, 'the lock was lost').toBe(false);

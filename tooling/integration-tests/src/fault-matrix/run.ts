@@ -6,7 +6,9 @@ import { LoadedClient, pagedMachine, readKeys } from './loaded-client.ts';
 
 const WARM_UP_MS = 90_000;
 /** A failing checkpoint store matters only once a checkpoint is due, or the overlay is full. That takes less than this. */
-const ONSET_MS = 180_000;
+const CHECKPOINT_ONSET_MS = 180_000;
+/** Any other fault must show after the next write and the verdict, or after one relapse if the disk is merely slow. */
+const ONSET_MS = 30_000;
 const HEALING_MS = 90_000;
 /** This is out of step with the load and with the nodes' timers. */
 const SAMPLE_EVERY_MS = 1_700;
@@ -89,7 +91,7 @@ class FaultRun {
       victim,
       hits: 0,
       states: new Set<string>(),
-      troubles: new Set<string>(),
+      troubles: new Set<string | null>(),
     }));
     const endings = records.map((record) => {
       const { victim } = record;
@@ -97,16 +99,16 @@ class FaultRun {
       victim.warnings.length = 0;
       return FAULTS[this.#scenario.fault]({ sim, victim, peers, hit: () => record.hits++ });
     });
+    const onsetAt = startAt + (this.#scenario.fault.includes('checkpoint') ? CHECKPOINT_ONSET_MS : ONSET_MS);
     const clientNodes = new Set<string | null>();
     const reportedStalled = new Set<string>();
     while (sim.now < endAt) {
       for (const { status } of this.#nodes)
         for (const { id, stalled } of status.members) if (stalled) reportedStalled.add(id);
-      if (sim.now >= startAt + ONSET_MS) {
+      if (sim.now >= onsetAt) {
         for (const { victim, states, troubles } of records) {
-          const { trouble } = victim.status;
           states.add(readinessOf(victim));
-          if (trouble !== null) troubles.add(trouble);
+          troubles.add(victim.status.trouble);
         }
         clientNodes.add(client.node);
       }
@@ -163,6 +165,7 @@ class FaultRun {
       alarms: nodes.flatMap(alarmsOf),
       /** For how long after the end of the fault new writes still failed. */
       failingMs: Math.max(healedAt, ...failedAt) - healedAt,
+      failedWrites: failedAt.length,
       lostWrites,
       unwatchedWrites: keys.filter((key) => !client.watchedAt.has(key)),
       /** The error of a checkpoint that was requested at the end, or null. */
