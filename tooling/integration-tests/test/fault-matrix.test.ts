@@ -33,7 +33,7 @@ const BOTH: readonly Paging[] = ['paged', 'unpaged'];
 
 const MATRIX: readonly Row[] = [
   ['the log hangs', ANY, BOTH, 'stalled', /stalled.*log/],
-  ['the log is slow', ['the leader'], BOTH, 'none', /next leader because its disk is slow/],
+  ['the log is slow', ['the leader'], BOTH, 'none', /next leader because this node's disk is slow/],
   ['the log is slow', ['a follower', 'all nodes', 'a sole voter'], BOTH, 'none', null],
   ['the log is very slow', MINORITY, BOTH, 'stalled', /stalled.*log/],
   ['the log is very slow', ['all nodes', 'a sole voter'], BOTH, 'no leader', /stalled.*log/],

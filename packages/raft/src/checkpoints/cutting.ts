@@ -385,7 +385,7 @@ export class Cutting {
         if (!job.hasWarned)
           this.#deps.context.note(
             'warn',
-            `the disk is full: the checkpoint at ${job.captured.at.index} is waiting for free space`,
+            `the disk is full: the checkpoint at ${job.captured.at.index} is waiting for free space; check free bytes, inodes and quotas`,
           );
         job.hasWarned = true;
         job.waitsForSpace = true;

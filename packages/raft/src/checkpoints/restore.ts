@@ -207,7 +207,7 @@ function* needsState(deps: RestoreDeps, damage: SmaltiError | null): Steps<Resto
   if (newest === undefined || genesisEntry === null) {
     const text =
       `the log starts after ${showCursor(deps.log.base)}, and no checkpoint of the earlier entries is ` +
-      'readable: give this node its checkpoint store, or an empty directory so that it rejoins. ' +
+      'readable: give this node its checkpoint store, or an empty directory if a majority of the voters is healthy. Keep the old directory. ' +
       'After a read error, first check the disk and start the node again';
     throw new SmaltiError('STORAGE_CORRUPT', text, { cause: damage });
   }

@@ -182,7 +182,11 @@ export function voidWrites(core: Core, seq: number, shape: LogShape): boolean {
   core.acked = core.commit;
   core.ackOwed = false;
   if (!disk.full)
-    note(core, 'warn', 'the disk is full: this node cannot lead or accept entries until space is free');
+    note(
+      core,
+      'warn',
+      'the disk is full: this node cannot lead or accept entries until space is free; check free bytes, inodes and quotas',
+    );
   disk.full = true;
   return true;
 }

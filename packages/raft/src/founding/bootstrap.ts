@@ -298,7 +298,7 @@ export class Bootstrap {
 function alreadyBootstrappedError(self: PeerId, peer: PeerId, cluster: ClusterId): SmaltiError {
   const text =
     `${self} was started to bootstrap, but ${peer} belongs to cluster ${cluster}, which has no member ` +
-    `${self}: start it with --join and the address of a member to join that cluster, or clear the data of ` +
+    `${self}: start it with --join and the address of a member to join that cluster, or move aside the data of ` +
     'every node to create a new one';
   return new SmaltiError('ALREADY_BORN', text, { details: { peer, cluster } });
 }
@@ -312,7 +312,7 @@ export function genesisEntryIn(options: {
   if (base.index > 0) {
     const text =
       `the log starts after ${showCursor(base)}, and the earlier entries are in checkpoints, but this node has ` +
-      'no checkpoint store: give it that store, or an empty directory so that it rejoins';
+      'no checkpoint store: give it that store, or an empty directory if a majority of the voters is healthy. Keep the old directory';
     throw new SmaltiError('STORAGE_CORRUPT', text, { details: { base } });
   }
   const [first] = configurations;

@@ -83,8 +83,8 @@ export class GroupMarks implements MarkedGroup {
     if (!this.#directory.lacks(mark) || this.#witnesses.get(peer)?.mark.nonce === mark.nonce) return;
     this.#witnesses.set(peer, { mark, term });
     const text =
-      `this directory was rolled back: ${memberId(peer)} has seen a later generation of it (mark ` +
-      `${mark.number}). It was restored from a copy, or a copy of it is running elsewhere. This node catches ` +
+      `this directory was rolled back, or its node record was lost: ${memberId(peer)} has seen a later generation of it (mark ` +
+      `${mark.number}). Unless that record was damaged, it was restored from a copy, or a copy of it is running elsewhere. This node catches ` +
       'up like a learner, and its votes do not count towards an ordinary quorum until it has all committed ' +
       'entries';
     this.#port.context.note('warn', text);
@@ -169,7 +169,7 @@ export class GroupMarks implements MarkedGroup {
     const names = [...this.#witnesses.keys()].map((peer) => memberId(peer));
     if (names.length === 0) return null;
     return (
-      `this directory was rolled back (${names.join(', ')} saw a later generation of it): this node catches up ` +
+      `this directory was rolled back (${names.join(', ')} saw a later generation of it), or its node record was lost: this node catches up ` +
       'like a learner, and its votes do not count towards an ordinary quorum until it has all committed entries'
     );
   }

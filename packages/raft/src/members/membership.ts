@@ -11,6 +11,7 @@ import {
 } from '@smalti/core';
 import type { GroupMessage } from '@smalti/wire';
 import type { CallOptions } from '../api/options.ts';
+import { hasQuorum } from '../engine/state/quorum.ts';
 import { membershipRetryMs, refusalDeliveryMs } from '../engine/timing.ts';
 import type { Bonds } from '../group/bonds.ts';
 import type { GroupContext } from '../group/context.ts';
@@ -22,6 +23,7 @@ import { Departure } from './departure.ts';
 import { DepartureQueue } from './departure-queue.ts';
 import { Dialer } from './dialer.ts';
 import { Joiner } from './joiner.ts';
+import { LeaderlessWatch } from './leaderless-watch.ts';
 import type { MemberMemory } from './member-memory.ts';
 import { type MemberPlaces, MemberRequests } from './member-requests.ts';
 import { GroupMembers, isPlace } from './members.ts';
@@ -114,8 +116,13 @@ export class Membership {
     );
     const joining = { unknown, removed: (at: Index) => deps.removed(at) };
     this.#joiner = new Joiner(options, context, this.#requests, everyMs, joining);
+    const leaderless = new LeaderlessWatch(timing.electionMaxMs, (text) => context.note('warn', text));
+    const isConnected = (key: MemberKey): boolean => key === context.self || bonds.get(key) !== undefined;
     this.#search = new Retry(platform.clock, timing.electionMaxMs, () => {
-      if (this.#isLost()) this.#requests.search();
+      if (!this.#isLost()) return;
+      const { configuration, view } = context.consensus;
+      if (hasQuorum(configuration, isConnected)) leaderless.record(platform.clock.now(), view?.commit ?? 0);
+      this.#requests.search();
       this.#searchIfLost();
     });
     this.#policyRunner =

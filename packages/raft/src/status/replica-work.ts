@@ -43,6 +43,8 @@ export class ReplicaWork implements WorkSource {
   #syncSteps = 0;
   #fetches = 0;
   #arrivals = 0;
+  /** True if the previous sample found a pending log write. */
+  #wasWriting = false;
 
   constructor(deps: ReplicaWorkDeps) {
     this.#deps = deps;
@@ -79,8 +81,10 @@ export class ReplicaWork implements WorkSource {
       cut: checkpoints?.cutting.steps ?? 0,
     };
     const moved: Moved = (counter) => this.#counters[counter] !== before[counter];
+    const store = this.#mustStore() ? this.#storing(moved) : null;
+    this.#wasWriting = driver.pendingWrites > 0;
     return {
-      store: this.#mustStore() ? this.#storing(moved) : null,
+      store,
       apply: this.#mustApply() ? this.#applying(moved) : null,
       checkpoint: this.#mustCut() ? this.#cutting(moved) : null,
     };
@@ -104,14 +108,19 @@ export class ReplicaWork implements WorkSource {
     // A nearly full disk may take the term and the vote again and again, but no entry.
     const hasAdvanced = moved('durable') || (moved('writes') && !driver.lacksEntries && !driver.isFull);
     if (driver.isFull) return { hasAdvanced, waitsFor: 'free disk space for its log' };
-    if (driver.pendingWrites > 0) return { hasAdvanced, waitsFor: 'its disk to complete a write to the log' };
+    const catchUp = 'a catch-up, which needs its peers and its disk';
+    if (driver.pendingWrites > 0) {
+      // A write that began since the previous sample does not explain why entries are missing.
+      const isDiskAtFault = !driver.lacksEntries || (this.#wasWriting && !moved('writes'));
+      return { hasAdvanced, waitsFor: isDiskAtFault ? 'its disk to complete a write to the log' : catchUp };
+    }
     return {
       hasAdvanced:
         hasAdvanced ||
         moved('commit') ||
         (moved('arrivals') && driver.syncSession === null) ||
         this.#hasSynced(moved),
-      waitsFor: 'a catch-up, which needs its peers and its disk',
+      waitsFor: catchUp,
     };
   }
 

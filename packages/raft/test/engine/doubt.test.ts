@@ -201,6 +201,18 @@ describe('a node whose directory was rolled back', () => {
     expect(sent(bench.hear('b', vote(2)))).toEqual(['vote-reply, in doubt']);
   });
 
+  it('does not log that it was the leader if it only campaigned', () => {
+    const bench = new Bench({ log: [1] });
+    bench.hear('b', append(1, at(2, 1), []));
+    bench.hear('b', { type: 'timeout-now', term: 1 as Term });
+    const effects = bench.step({ type: 'distrust', witness: null, term: 0 as Term });
+    expect(effects).toContainEqual({
+      type: 'note',
+      level: 'warn',
+      text: 'not campaigning in term 2: it may have lost entries',
+    });
+  });
+
   it('persists its doubt before it sends anything else', () => {
     const bench = new Bench({ log: [1] });
     const effects = bench.step({ type: 'distrust', witness: null, term: 0 as Term });

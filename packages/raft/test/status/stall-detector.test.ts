@@ -119,3 +119,12 @@ it('stops flapping when every write takes seven seconds', async () => {
   await run(6);
   expect(verdicts.at(-1)).toBe('healthy');
 });
+
+it('blames the disk for missing entries only if two samples find the same write pending', () => {
+  const { driver, work } = idleReplica();
+  Object.assign(driver, { lacksEntries: true, pendingWrites: 1 });
+  expect(work.sample().store?.waitsFor).toMatch(/^a catch-up/);
+  driver.finishedWrites++;
+  expect(work.sample().store?.waitsFor).toMatch(/^a catch-up/);
+  expect(work.sample().store?.waitsFor).toMatch(/^its disk/);
+});

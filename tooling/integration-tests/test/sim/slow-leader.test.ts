@@ -47,7 +47,7 @@ describe('a leader with a slow disk', () => {
     slowDown(leader, 400);
     await sim.runFor(8_000);
     expect(troubleOf(leader)).toMatch(
-      /^chose n\d as the next leader because its disk is slow: writes took 40\d ms/,
+      /^chose n\d as the next leader because this node's disk is slow: writes took 40\d ms/,
     );
     slowDown(leader, 150);
     await sim.runFor(65_000);
@@ -98,7 +98,7 @@ describe('a leader with a slow event loop', () => {
     block(() => leader, 300, 320);
     await sim.runFor(30_000);
     expect([elections(), client.failures]).toEqual([1, 0]);
-    expect(troubleOf(leader)).toContain('because its event loop is slow');
+    expect(troubleOf(leader)).toContain("because this node's event loop is slow");
   });
 
   it('keeps leading if its followers are as slow', async () => {

@@ -75,6 +75,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
   'used only by a state machine with calendar time, whose rules have their own tests': ['raft/calendar'],
   'an assumption about the rates of clocks, which bounds no resource': ['raft/group-time:MAX_DRIFT'],
   'a fraction of a sampled limit, or of the election timeouts': [
+    'raft/leaderless-watch',
     'raft/member-stalls',
     'raft/stall-detector',
     'raft/reads:SLOW_REPLY_TIMEOUTS',

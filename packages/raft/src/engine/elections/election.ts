@@ -52,7 +52,8 @@ export function becomeFollower(core: Core, term: Term, leader: MemberKey | null)
 
 /** Gives up leadership or a campaign, without a successor and without changing the term. */
 export function stepDown(core: Core, why: string, level: 'info' | 'warn' = 'warn'): void {
-  note(core, level, `stepping down as leader of term ${core.term}: ${why}`);
+  const action = core.role === 'leader' ? 'stepping down as leader of' : 'not campaigning in';
+  note(core, level, `${action} term ${core.term}: ${why}`);
   becomeFollower(core, core.term, null);
   // Let other nodes campaign first, because the reason for stepping down may persist.
   core.electionAt = Math.max(core.electionAt, core.now + stepDownBackoffMs(core.options));

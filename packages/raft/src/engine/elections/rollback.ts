@@ -25,6 +25,6 @@ export function distrust(core: Core, witness: MemberKey | null, term: Term): voi
   core.doubtEnds = null;
   if (witness !== null) core.witnesses.add(witness);
   core.outbox = core.outbox.filter(({ message }) => !('doubtful' in message) || message.doubtful);
-  if (core.role !== 'follower') stepDown(core, 'its data directory was rolled back');
+  if (core.role !== 'follower') stepDown(core, 'it may have lost entries');
   if (term > core.term && !isImplausibleTerm(core, term)) becomeFollower(core, term, null);
 }

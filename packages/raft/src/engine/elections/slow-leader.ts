@@ -93,7 +93,7 @@ export function checkDisk(core: Core): void {
   if (meanMs < slowMs || isFull) slowness.disk = null;
   if (meanMs < slowMs || !isFull) return;
   const fast = [...window.fastAcks].filter(([, count]) => count >= MIN_FAST_SHARE * window.slowWrites);
-  const reason = `its disk is slow: writes took ${Math.round(meanMs)} ms on average`;
+  const reason = `disk is slow: writes took ${Math.round(meanMs)} ms on average`;
   // If no follower is faster, either the disks are equally slow or the disk is not the cause of the delay.
   if (fast.length > 0) stepAside(core, reason, new Set(fast.map(([key]) => key)));
 }
@@ -138,7 +138,7 @@ export function checkEventLoop(core: Core, lateMs: number): void {
   const blockedShare = window.blockedMs / (now - window.since);
   if (blockedShare < MAX_HEALTHY_BLOCKED_SHARE) slowness.successor = null;
   if (blockedShare >= MIN_SLOW_BLOCKED_SHARE && window.lateBeats >= MIN_SLOW_SAMPLES) {
-    const reason = `its event loop is slow: it was blocked for ${Math.round(100 * blockedShare)}% of the time`;
+    const reason = `event loop is slow: it was blocked for ${Math.round(100 * blockedShare)}% of the time`;
     const fast = responsiveFollowers(core);
     if (fast.size > 0) stepAside(core, reason, fast, isNewSuccessor(core));
   }
@@ -167,7 +167,7 @@ function checkPause(core: Core, lateMs: number): void {
   const again = now < slowness.pausedAt + relatedPausesMs(options);
   slowness.pausedAt = now;
   if (!again) return;
-  const reason = `its event loop was blocked repeatedly, last for ${Math.round(lateMs)} ms`;
+  const reason = `event loop was blocked repeatedly, last for ${Math.round(lateMs)} ms`;
   const responsive = [...core.peers.keys()].filter((key) => isResponsive(core, key));
   stepAside(core, reason, new Set(responsive), isNewSuccessor(core));
 }
@@ -180,6 +180,7 @@ function isNewSuccessor({ slowness: { successor }, term, now }: Core): boolean {
 
 /**
  * Transfers leadership to one of the `fast` followers if that is likely to help, and records the reason for the status.
+ * The reason is in words that follow "its".
  *
  * @param mayBeLoad true if the slowness may be caused by the load of leading.
  */
@@ -197,8 +198,8 @@ function stepAside(core: Core, reason: string, fast: ReadonlySet<MemberKey>, may
   const successor = core.transfer?.to;
   const text =
     successor === undefined
-      ? `staying leader although ${reason}; ${obstacle}`
-      : `chose ${memberId(successor)} as the next leader because ${reason}`;
+      ? `staying leader although its ${reason}; ${obstacle}`
+      : `chose ${memberId(successor)} as the next leader because this node's ${reason}`;
   if (successor !== undefined || slownessOf(core) === null) note(core, 'warn', text);
   if (successor !== undefined) slowness.cooldownUntil = until;
   slowness.finding = { text, until };
