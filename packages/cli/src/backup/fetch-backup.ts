@@ -46,18 +46,23 @@ interface CheckpointsStatus {
   readonly cutting?: CheckpointSize | null;
 }
 
-/** Returns a node's newest agreed checkpoint and the checkpoint that the node is writing. Returns null if the node does not respond. */
+/** Returns a node's newest agreed checkpoint, the one that it is writing, and its trouble. Returns null if the node does not respond. */
 export async function checkpointsOf(
   address: string,
   credentials: Credentials,
   timeoutMs: number,
   signal?: AbortSignal,
-): Promise<{ readonly newest: CheckpointSize | null; readonly cutting: CheckpointSize | null } | null> {
+): Promise<{
+  readonly newest: CheckpointSize | null;
+  readonly cutting: CheckpointSize | null;
+  readonly trouble: string | null;
+} | null> {
   const request = { method: 'GET', path: '/status?digest=none', body: null, isForOperator: true } as const;
   const answer = await sendRequest(address, request, credentials, timeoutMs, signal);
   if (!answer.ok && ['UNREACHABLE', 'NO_ANSWER'].includes(answer.failure.code)) return null;
   const { kept = [], cutting = null } = ((answer.ok && answer.body.checkpoints) || {}) as CheckpointsStatus;
-  return { newest: kept.findLast(({ agreed }) => agreed) ?? null, cutting };
+  const trouble = answer.ok && typeof answer.body.trouble === 'string' ? answer.body.trouble : null;
+  return { trouble, newest: kept.findLast(({ agreed }) => agreed) ?? null, cutting };
 }
 
 /**
@@ -114,8 +119,9 @@ async function showCheckpoint(
     const status = await checkpointsOf(address, credentials, timeoutMs, signal);
     if (status === null || signal.aborted) continue;
     onResponse();
-    const { cutting, newest } = status;
-    if (cutting === null) progress(0, 0, `${address} is waiting for the other nodes`);
+    const { cutting, newest, trouble } = status;
+    if (cutting === null)
+      progress(0, 0, trouble === null ? `${address} is waiting for a checkpoint` : `${address}: ${trouble}`);
     else {
       const total = newest !== null && newest.bytes > cutting.bytes ? newest.bytes : 0;
       progress(cutting.bytes, total, `checkpoint on ${address}`);

@@ -147,7 +147,9 @@ async function closeInTime(node: KvNode<AnyStateMachine>, logger: Logger, limitM
   });
   try {
     if ((await Promise.race([node.close(), late])) !== 'late') return true;
-    logger.error(`shutdown timed out after ${limitMs} ms; exiting anyway, which is safe for the log`);
+    logger.error(
+      `shutdown timed out after ${limitMs} ms; exiting anyway, which is safe for the log. If a disk call hangs, the process ends only when that call returns; SIGKILL is safe too`,
+    );
   } catch (error) {
     logger.error('graceful shutdown failed', { error });
   } finally {

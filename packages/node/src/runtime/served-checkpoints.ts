@@ -1,5 +1,5 @@
 import { type Clock, invariant, SmaltiError } from '@smalti/core';
-import type { Platform } from '@smalti/raft';
+import type { GroupStatus, Platform } from '@smalti/raft';
 import type { AnyGroup } from '../machine/node-machine.ts';
 import { catchUpHint } from '../service/catch-up-hint.ts';
 import type { KvCheckpoints } from '../service/kv-checkpoints.ts';
@@ -60,10 +60,7 @@ async function followProgress(
 async function readBarrier(group: AnyGroup, clock: Clock, timeoutMs: number): Promise<void> {
   invariant(group.readBarrier !== undefined, 'the group of a node has a read barrier');
   const late = new AbortController();
-  const message = `timed out after ${timeoutMs} ms waiting for a majority of the voters, which a checkpoint needs`;
-  const timer = clock.setTimer(timeoutMs, () =>
-    late.abort(new SmaltiError('TIMEOUT', message + catchUpHint(group.status()))),
-  );
+  const timer = clock.setTimer(timeoutMs, () => late.abort(barrierTimeout(group.status(), timeoutMs)));
   try {
     await group.readBarrier({ signal: late.signal, timeoutMs });
   } catch (error) {
@@ -71,6 +68,13 @@ async function readBarrier(group: AnyGroup, clock: Clock, timeoutMs: number): Pr
   } finally {
     timer.cancel();
   }
+}
+
+function barrierTimeout(status: GroupStatus, timeoutMs: number): SmaltiError {
+  const cause = status.stall
+    ? `because this node is stalled: it waits for ${status.stall.waitsFor}`
+    : `waiting for a majority of the voters, which a checkpoint needs${catchUpHint(status)}`;
+  return new SmaltiError('TIMEOUT', `timed out after ${timeoutMs} ms ${cause}`);
 }
 
 function resolvesWithin(work: Promise<unknown>, clock: Clock, ms: number): Promise<boolean> {

@@ -47,6 +47,16 @@ describe('a checkpoint requested over HTTP', () => {
     expect(group.said).toEqual(['read strong', 'taken']);
   });
 
+  it('names the stall of this node instead of blaming the majority', async () => {
+    const group = new AskedGroup();
+    group.held = true;
+    const status = { ...group.status(), stall: { work: 'store', waitsFor: 'its disk', ms: 5_000 } } as const;
+    vi.spyOn(group, 'status').mockReturnValue(status);
+    await expect(served(group).take({ timeoutMs: 1 })).rejects.toThrow(
+      '1 ms because this node is stalled: it waits for its disk',
+    );
+  });
+
   it('is not served stale while this node cannot confirm that it is current', async () => {
     const group = new AskedGroup();
     group.held = true;
