@@ -7,7 +7,7 @@ export function isFull(error: unknown): error is DiskError {
 
 /** Creates the error `STORAGE_FULL`: the disk is full, or too many files are open. Nothing was done, and the call can be retried. */
 export function full(location: string, cause: DiskError): SmaltiError {
-  const message = `no space is left at ${location} (${cause.message}): nothing was stored, and writes resume once space is free`;
+  const message = `no space is left at ${location} (${cause.message}): nothing was stored, and writes resume once space is free. Check free bytes, inodes and quotas`;
   return new SmaltiError('STORAGE_FULL', message, { retryable: true, cause, details: { location } });
 }
 

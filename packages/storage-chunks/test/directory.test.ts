@@ -87,11 +87,15 @@ describe('a directory', () => {
     await expect(owner()).rejects.toMatchObject({ code: 'STORAGE_CORRUPT' });
   });
 
-  it('whose identity is damaged is refused', () => {
+  it('whose identity is damaged is refused, with the text that repairs it', () => {
     const world = new World();
     world.call((done) => world.open().close(done));
+    const text = new TextDecoder().decode(world.node.disk.contents('identity') as Uint8Array);
     world.node.disk.corrupt('identity', 20);
-    expect(refusal(() => world.open()).code).toBe('STORAGE_CORRUPT');
+    expect(refusal(() => world.open())).toMatchObject({
+      code: 'STORAGE_CORRUPT',
+      message: expect.stringContaining(`printf ${JSON.stringify(text)}`),
+    });
   });
 
   it.each([
@@ -114,7 +118,7 @@ describe('a directory', () => {
     const before = world.node.disk.paths();
     const error = refusal(() => world.open());
     expect(error.code).toBe('STORAGE_CORRUPT');
-    expect(error.message).toMatch(/identity: .* is missing\. Remove the directory/);
+    expect(error.message).toMatch(/identity: .* is missing\. Keep the checkpoints/);
     expect(world.node.disk.paths()).toEqual(before);
   });
 

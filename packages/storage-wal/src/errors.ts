@@ -1,8 +1,8 @@
 import { DiskError, SmaltiError } from '@smalti/core';
 
 const REPAIR =
-  'The log cannot be trusted beyond that point. If a majority of the nodes have their data, remove the ' +
-  'directory: the node then rejoins as a new incarnation and fetches the log from its peers. Otherwise, ' +
+  'The log cannot be trusted beyond that point. If a majority of the nodes have their data, move the ' +
+  'directory aside: the node then rejoins as a new incarnation and fetches the log from its peers. Otherwise, ' +
   'restore the group from a backup. Do not put back an older copy of the directory: it lacks entries that ' +
   'this node has acknowledged';
 
@@ -25,7 +25,7 @@ export function isFull(error: unknown): error is DiskError {
 
 /** Creates the error `STORAGE_FULL`: the disk is full, or too many files are open. The write was not applied and can be retried. */
 export function full(location: string, cause: DiskError): SmaltiError {
-  const message = `no space is left at ${location} (${cause.message}): the write was refused, and writes resume once space is free`;
+  const message = `no space is left at ${location} (${cause.message}): the write was refused, and writes resume once space is free. Check free bytes, inodes and quotas`;
   const facts = { retryable: true, details: { location }, cause };
   return new SmaltiError('STORAGE_FULL', message, { ...facts, outcome: 'not-applied' });
 }

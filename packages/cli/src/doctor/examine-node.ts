@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { lstat, readdir } from 'node:fs/promises';
 import { join, relative, resolve, sep } from 'node:path';
-import type { LogStore } from '@smalti/core';
+import { type LogStore, silentLogger } from '@smalti/core';
 import {
   DirectoryStores,
   divergedFiles,
@@ -13,6 +13,7 @@ import {
   NODE_LOCK,
   NodePlugins,
   type Plugins,
+  RestoreMarker,
   recordedMachine,
   refuseUnfinished,
   type Successor,
@@ -98,6 +99,7 @@ async function examineDirectory(
   const findings: Finding[] = [];
   const [space, successor] = [await spaceOf(directory), await successorOf(directory)];
   await refuseUnfinished(directory).catch((error: unknown) => findings.push(damageOf(error)));
+  await RestoreMarker.open(directory, silentLogger).catch((error: unknown) => findings.push(damageOf(error)));
   if (successor !== null) findings.push(givenUp(directory, successor));
   const alarm = divergenceAlarm(directory, await divergedFiles(directory));
   if (alarm !== null) findings.push(damage('DIVERGED', alarm));
@@ -114,7 +116,7 @@ async function examineDirectory(
   const groups: GroupReport[] = [];
   try {
     log = owner === null ? null : await readLog(directory, owner, stores, findings);
-    if (space.checkpoints > 0) checkpoints = await readCheckpoints(directory, owner, stores, findings);
+    checkpoints = await readCheckpoints(directory, owner, log?.groups ?? [], stores, findings);
     for (const group of log?.groups ?? []) {
       const report = await readGroup(log as LogStore, group, checkpoints, findings);
       if (report !== null) groups.push(withRecordedMachine(report, directory));

@@ -1,3 +1,4 @@
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   type CheckpointRoot,
@@ -45,21 +46,28 @@ export interface ReadCheckpoints {
  * Opens the checkpoints in a node's directory read-only, and checks that each is complete. Returns null if there are no readable
  * checkpoints.
  * @param node the owner of the directory; null if it is unknown.
+ * @param groups the groups in the node's log.
  */
 export async function readCheckpoints(
   directory: string,
   node: StoreIdentity | null,
+  groups: readonly GroupId[],
   stores: DirectoryStores,
   findings: Finding[],
 ): Promise<ReadCheckpoints | null> {
   const folder = join(directory, NODE_FOLDERS.checkpoints);
+  if (!existsSync(folder)) return null;
+  const [group] = groups.length === 1 ? groups : [];
+  // Opening the store as the node does finds whatever would keep the node from starting.
+  const expected = node === null || group === undefined ? null : { ...node, group };
   const platform = nodePlatform({ logger: findingsLogger(folder, meaningOfCheckpoints, findings) });
   try {
     const disk = await openDisk(folder, { readOnly: 'shared' });
+    if (readdirSync(folder).length === 0) return null;
     const recorded = await readStoreRecord(folder);
     const found =
       recorded?.group === undefined
-        ? await findChunksOwner({ ...platform, disk })
+        ? (expected ?? (await findChunksOwner({ ...platform, disk })))
         : { node: recorded.node, incarnation: recorded.incarnation, group: recorded.group };
     if (found === null) return null;
     // Check against the node's identity, because a node accepts only its own checkpoints.

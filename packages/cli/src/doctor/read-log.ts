@@ -26,8 +26,8 @@ import { isOf, type ReadCheckpoints, rootIn } from './read-checkpoints.ts';
 /** The approximate number of bytes of entries that are read at once. */
 const PAGE_BYTES = 1024 * 1024;
 const ONLY_IN_CHECKPOINTS =
-  'the checkpoints that precede the log are missing, so the node cannot start. If a majority of the nodes ' +
-  'have their data, remove the directory and the node rejoins; otherwise restore the group from a backup. ' +
+  'the checkpoints that precede the log are missing or cannot be opened, so the node cannot start. If a majority of the nodes ' +
+  'have their data, move the data directory aside and the node rejoins; otherwise repair the checkpoints, or restore the group from a backup. ' +
   'The checkpoints covered the log up to entry';
 
 /** The data that a node stores for one group. */
@@ -88,7 +88,7 @@ export async function readGroup(
       );
       return null;
     }
-    if (log.base.index > 0 && own === null) {
+    if (log.base.index > 0 && (own === null || own.reports.length === 0)) {
       findings.push(damage('STORAGE_CORRUPT', `${ONLY_IN_CHECKPOINTS} ${log.base.index}`));
       return null;
     }

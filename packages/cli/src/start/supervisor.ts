@@ -181,7 +181,7 @@ export class Supervisor {
     const command = this.#command(node.place);
     const living = this.#living;
     if (node.removed && living.length > 0) {
-      const back = `stop the cluster, delete ${node.place.data}, start the cluster again, and run smalti add ${id}`;
+      const back = `stop the cluster, move ${node.place.data} aside, start the cluster again, and run smalti add ${id}`;
       this.#print(`${id} was removed from the group and has exited; to add it again: ${back}`);
       this.#checkNodes();
       return;

@@ -35,6 +35,7 @@ import {
   DirectoryStores,
   lockDirectory,
   markAbandoned,
+  NODE_FILES,
   NODE_LOCK,
   NodePlugins,
   type Plugins,
@@ -183,7 +184,7 @@ describe('smalti doctor', () => {
     expect(code).toBe(1);
     const [finding] = report.nodes[0].findings;
     expect(finding).toMatchObject({ weight: 'damage', code: 'STORAGE_CORRUPT' });
-    expect(finding.message).toMatch(/wal-0000000001\.log, byte 1536: .*remove the directory/);
+    expect(finding.message).toMatch(/wal-0000000001\.log, byte 1536: .*move the directory aside/);
     expect(report.nodes[0].checkpoints).toMatchObject([{ index: 12, missing: 0 }]);
     expect((await doctor(data, false)).out).toMatch(/: damaged: 1 problem found, see above\n$/);
   });
@@ -308,6 +309,32 @@ describe('smalti doctor', () => {
     expect(await findings()).toMatchObject(lacking);
     writeFileSync(key, `${'ab'.repeat(32)}\n`);
     expect(await findings()).toEqual([]);
+  });
+
+  it.each<[string, (folder: string) => void]>([
+    ['one bit has flipped', () => flip(join('checkpoints', 'identity'), 20)],
+    ['it is missing', (folder) => rmSync(join(folder, 'identity'))],
+  ])('shows how to repair the identity of the checkpoints if %s', async (_, harm) => {
+    harm(join(data, 'checkpoints'));
+    const { code, report } = await doctor();
+    expect(code).toBe(1);
+    const [, text] = report.nodes[0].findings[0].message.split('printf ');
+    writeFileSync(join(data, 'checkpoints', 'identity'), JSON.parse(text));
+    expect(await doctor()).toMatchObject({ code: 0, report: { nodes: [{ checkpoints: [{ index: 12 }] }] } });
+  });
+
+  it('reports checkpoint files that are all empty, but not an empty folder', async () => {
+    const files = readdirSync(join(data, 'checkpoints')).map((name) => join(data, 'checkpoints', name));
+    for (const file of files) truncateSync(file);
+    expect((await doctor()).code).toBe(1);
+    for (const file of files) rmSync(file);
+    expect((await doctor()).code).toBe(0);
+    expect(readdirSync(join(data, 'checkpoints'))).toEqual([]);
+  });
+
+  it('reports a corrupt restore marker', async () => {
+    writeFileSync(join(data, NODE_FILES.restored), '');
+    expect((await doctor()).code).toBe(1);
   });
 
   it('reports a directory whose log or checkpoints are missing', async () => {

@@ -226,11 +226,11 @@ export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorDescription>> = {
     meaning:
       'Data on disk is corrupt, or `smalti restore` or `smalti recover` was interrupted. The message gives the file and offset.',
     advice:
-      'Remove the directory and restart the node, which fetches everything from its peers. If a command was interrupted, run it again.',
+      'Keep the directory: it may hold the only copy. If a majority of the voters is healthy, move it aside and restart the node, which fetches everything from its peers. Otherwise follow the message, or restore a backup. If a command was interrupted, run it again.',
   },
   STORAGE_FULL: {
     about: 'storage',
-    meaning: 'The disk is full, or a quota is exceeded. No data is lost.',
+    meaning: 'The disk is full, has no free inodes, or a quota is exceeded. No data is lost.',
     advice: 'Free some space. The node retries every second and resumes automatically.',
   },
   STORAGE_FAILED: {

@@ -5,6 +5,7 @@ import {
   type Incarnation,
   type PeerId,
   SmaltiError,
+  textCodec,
   toGroupId,
   toIncarnation,
   toPeerId,
@@ -64,16 +65,19 @@ export function directoryOf(
   location: string,
   hasher: Hasher,
 ): DirectoryOwner<ChunksOwner> {
+  // Only the operator can know whose checkpoints these are, so the store does not rewrite the file itself.
+  const text = JSON.stringify(textCodec.decode(encodeIdentity(owner, hasher)));
+  const repair = `If they are this node's own, replace the file with the output of: printf ${text}`;
   return {
     users: 'stores',
     identify: (bytes) => {
-      checkIdentity(linesIn(bytes, location, hasher), owner, location);
+      checkIdentity(linesIn(bytes, location, hasher, repair), owner, location);
       return owner;
     },
     checkUnmade: (names) => {
       // An earlier release that empties the directory leaves the index files, which opening removes.
       const others = names.filter((name) => name !== UNFINISHED_IDENTITY_FILE && packOfIndex(name) === null);
-      if (others.some(isOfCheckpoints)) throw damaged(location, 'missing');
+      if (others.some(isOfCheckpoints)) throw damaged(location, 'missing', repair);
       if (others.length > 0)
         throw notEmpty(location, 'is not a Smalti checkpoint directory', others, owner.node);
     },
@@ -103,11 +107,11 @@ function checkIdentity(lines: readonly string[], owner: ChunksOwner, location: s
 }
 
 /** Returns the lines of the identity file after the version. @throws SmaltiError `STORAGE_CORRUPT`; `STORAGE_VERSION`. */
-function linesIn(bytes: Uint8Array, location: string, hasher: Hasher): readonly string[] {
+function linesIn(bytes: Uint8Array, location: string, hasher: Hasher, repair?: string): readonly string[] {
   const [version, ...lines] = decodeText(bytes, hasher) ?? [];
-  if (version === undefined) throw damaged(location, 'damaged');
+  if (version === undefined) throw damaged(location, 'damaged', repair);
   if (version !== VERSION) {
-    const message = `${location} has format "${version}", but this program reads "${VERSION}": use the release that wrote it, or remove the directory`;
+    const message = `${location} has format "${version}", but this program reads "${VERSION}": use the release that wrote it`;
     throw new SmaltiError('STORAGE_VERSION', message, { details: { location, version } });
   }
   return lines;
@@ -117,7 +121,11 @@ function isOfCheckpoints(name: string): boolean {
   return packNumber(name) !== null || indexOfManifest(name) !== null;
 }
 
-function damaged(location: string, how: 'damaged' | 'missing'): SmaltiError {
-  const message = `${location}/${IDENTITY_FILE}: the identity file is ${how}. Remove the directory: the node recreates or fetches its checkpoints`;
+function damaged(
+  location: string,
+  how: 'damaged' | 'missing',
+  repair = 'The node logs how to repair the file when it opens them',
+): SmaltiError {
+  const message = `${location}/${IDENTITY_FILE}: the identity file is ${how}. Keep the checkpoints: they may be intact, and the only copy of the data. ${repair}`;
   return new SmaltiError('STORAGE_CORRUPT', message, { details: { location, file: IDENTITY_FILE } });
 }

@@ -18,12 +18,12 @@ export function storageErrorOf(error: unknown, location: string, method?: string
   );
   const facts = { cause: error, details: { location } };
   if (error instanceof DiskError && error.code === 'full') {
-    const text = `no space is left at ${location} (${message}): the write was refused, and writes resume once space is free`;
+    const text = `no space is left at ${location} (${message}): the write was refused, and writes resume once space is free. Check free bytes, inodes and quotas`;
     return new SmaltiError('STORAGE_FULL', text, { ...facts, retryable: true, outcome: 'not-applied' });
   }
   if (error instanceof InvariantError || error instanceof DecodeError) {
     const text =
-      `${location} is corrupt (${message}). If a majority of the nodes have their data, remove it: the node ` +
+      `${location} is corrupt (${message}). If a majority of the nodes have their data, move it aside: the node ` +
       'then rejoins as a new incarnation and fetches the log from its peers. Otherwise, restore the group from ' +
       'a backup';
     return new SmaltiError('STORAGE_CORRUPT', text, facts);
