@@ -17,8 +17,7 @@ export function byAddress(network: SimNetwork, addressOf: (id: string) => string
     return end < 0 ? address : address.slice(0, end);
   };
   return {
-    carry: (from, to, bytes, deliver, lane) =>
-      network.carry(machineAt(from), machineAt(to), bytes, deliver, lane),
+    carry: (from, to, ...message) => network.carry(machineAt(from), machineAt(to), ...message),
     onCut: (listener) => network.onCut((a, b) => listener(addressOf(a), addressOf(b))),
   };
 }
