@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Job, WorkQueue, WorkQueueOptions } from '../../src/index.ts';
 import { RENEW_SHARE } from '../../src/locks/claim.ts';
+import { backend } from '../backend.ts';
 import { LockBench, type Process, pause } from '../locks/lock-bench.ts';
 
 const LEASE = 900;
@@ -197,16 +198,20 @@ describe('a job from take()', () => {
     await sim.complete(Promise.all(waits));
   });
 
-  it('is renewed with the rest of its lease as the timeout, by which a client decides to try another node', async () => {
-    const { bench, a } = two();
-    await bench.sim.complete(queueOf(a).put('x'));
-    const stop = new AbortController();
-    const working = queueOf(a).work(() => pause(a, LEASE / 2), { signal: stop.signal });
-    await bench.sim.runFor(LEASE);
-    stop.abort();
-    await bench.sim.complete(working);
-    expect(a.renewalTimeoutsMs).toEqual([expect.closeTo(RENEW_SHARE * LEASE, -1)]);
-  });
+  // The harness records the timeout that reaches the member, and a client keeps its timeouts to itself.
+  it.runIf(!backend.isClient)(
+    'is renewed with the rest of its lease as the timeout, by which a client decides to try another node',
+    async () => {
+      const { bench, a } = two();
+      await bench.sim.complete(queueOf(a).put('x'));
+      const stop = new AbortController();
+      const working = queueOf(a).work(() => pause(a, LEASE / 2), { signal: stop.signal });
+      await bench.sim.runFor(LEASE);
+      stop.abort();
+      await bench.sim.complete(working);
+      expect(a.renewalTimeoutsMs).toEqual([expect.closeTo(RENEW_SHARE * LEASE, -1)]);
+    },
+  );
 
   it('belongs to its worker while that extends the lease, and later calls have no effect', async () => {
     const { bench, a, b } = two();
