@@ -41,7 +41,7 @@ const MATRIX: readonly Row[] = [
   ['the log fails its reads', ANY, BOTH, 'documented stop', /read of wal.*must stop/],
 
   ['the checkpoint store hangs', ANY, ['paged'], 'stalled', /stalled.*checkpoint/],
-  ['the checkpoint store hangs', ANY, ['unpaged'], 'none', /storage-chunks has not called done/],
+  ['the checkpoint store hangs', ANY, ['unpaged'], 'none', /waits for its disk to write a checkpoint/],
   ['the checkpoint store is slow', ANY, BOTH, 'none', null],
   ['the checkpoint store is full', ANY, ['paged'], 'stalled', /disk is full|disk space/],
   ['the checkpoint store is full', ANY, ['unpaged'], 'none', /disk is full|disk space/],
