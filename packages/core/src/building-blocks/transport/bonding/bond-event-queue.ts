@@ -35,7 +35,8 @@ export class BondEventQueue {
     this.#post(() => this.#events.writable(bond, lane));
   }
 
-  arriving(bond: Bond, lane: Lane): void {
+  /** It is optional because the released types of `Switchboard` expose this class. */
+  arriving?(bond: Bond, lane: Lane): void {
     this.#post(() => this.#events.arriving?.(bond, lane));
   }
 

@@ -176,7 +176,7 @@ export class LinkSession implements LinkEvents, ChannelHost {
     this.#arrivingSince[lane] = now;
     if (lane === 'control') this.#keepAlive.frameIsArriving();
     for (const channel of this.#channels.values())
-      if ('bond' in channel) channel.group.line.arriving(channel.bond, lane);
+      if ('bond' in channel) channel.group.line.arriving?.(channel.bond, lane);
   }
 
   frame(lane: Lane, bytes: Uint8Array): void {
