@@ -15,7 +15,7 @@ let port: number;
 beforeEach(async () => {
   group = new FakeGroup();
   service = fakeService(group);
-  const overview = new ClusterOverview(service);
+  const overview = new ClusterOverview(service, () => 0);
   overview.serve(group);
   void broadcastEvents(group.events(), [overview]);
   service.overview = overview;
