@@ -3,12 +3,20 @@ import { CopyFailed, OtherStore } from '@smalti/node/internal';
 
 /** One observation of the doctor. */
 export interface Finding {
-  /** `damage` means that data is missing or corrupt. `note` is harmless, but worth knowing. */
+  /** `damage` means that data is missing, corrupt or unreadable. `note` is harmless, but worth knowing. */
   readonly weight: 'damage' | 'note';
   /** The error code that a node would report. */
   readonly code: string;
   /** Says where the problem is, what it means, and what to do. */
   readonly message: string;
+}
+
+/** Stores report a lack of file descriptors as `STORAGE_FULL`. */
+const READ_FAILURES: ReadonlySet<string> = new Set(['STORAGE_ACCESS', 'STORAGE_FAILED', 'STORAGE_FULL']);
+
+/** Returns true if a file could not be read. Its data may be intact, so nothing may be concluded from the absence of that data. */
+export function isReadFailure({ code }: Finding): boolean {
+  return READ_FAILURES.has(code);
 }
 
 /** Converts an error of a store or node into a finding. Any other error is a bug, and is rethrown. */

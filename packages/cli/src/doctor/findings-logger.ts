@@ -1,4 +1,4 @@
-import type { LogFields, Logger } from '@smalti/core';
+import { DiskError, type LogFields, type Logger } from '@smalti/core';
 import { damage, type Finding, note } from './finding.ts';
 
 /** Explains a store's warning to a user who has only the store's files. */
@@ -7,13 +7,19 @@ export type Meaning = (message: string, fields: LogFields, where: string) => Fin
 /** Returns a logger that turns a store's warnings about recoverable damage into findings. */
 export function findingsLogger(folder: string, meaning: Meaning, findings: Finding[]): Logger {
   const record = (message: string, fields: LogFields = {}): void => {
-    const { file, offset } = fields;
+    const { file, offset, error } = fields;
     const path = typeof file === 'string' && !file.startsWith('/') ? `${folder}/${file}` : (file ?? folder);
     const where = offset === undefined ? String(path) : `${String(path)}, byte ${String(offset)}`;
-    findings.push(meaning(message, fields, where));
+    const isUnread = error instanceof DiskError && error.code !== 'missing';
+    findings.push(isUnread ? readFailure(where, error) : meaning(message, fields, where));
   };
   const logger: Logger = { debug() {}, info() {}, warn: record, error: record, with: () => logger };
   return logger;
+}
+
+function readFailure(where: string, { code, message }: DiskError): Finding {
+  const text = `${where}: cannot be read (${message}). Check the permissions and the device, and run doctor again`;
+  return damage(code === 'denied' ? 'STORAGE_ACCESS' : 'STORAGE_FAILED', text);
 }
 
 /** Explains the warnings of the log store. */
@@ -42,7 +48,7 @@ export const meaningOfCheckpoints: Meaning = (message, { batch, name }, where) =
   if (batch !== undefined)
     return note(
       'STORAGE_CORRUPT',
-      `${place}: ${message}: chunks that a checkpoint still needs are listed below`,
+      `${place}: ${message}. This is harmless unless a checkpoint is reported to have missing chunks`,
     );
   return damage(
     'STORAGE_CORRUPT',

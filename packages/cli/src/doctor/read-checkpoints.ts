@@ -17,7 +17,7 @@ import { type DirectoryStores, NODE_FOLDERS, readStoreRecord } from '@smalti/nod
 import { nodePlatform, openDisk } from '@smalti/platform-node';
 import { type ChunksOwner, findChunksOwner } from '@smalti/storage-chunks';
 import { awaitStore } from '../data-directory/await-store.ts';
-import { damage, damageOf, type Finding } from './finding.ts';
+import { damage, damageOf, type Finding, isReadFailure } from './finding.ts';
 import { findingsLogger, meaningOfCheckpoints } from './findings-logger.ts';
 
 /** A checkpoint, and whether it is complete. */
@@ -81,7 +81,8 @@ export async function readCheckpoints(
       const { chunks, missing, root } = await checkChunks(store, manifest, platform.hasher, intact);
       reports.push({ ...anchor, agreed, bytes, parts: chunks, missing });
       if (root !== null && missing === 0) roots.set(manifest.root, root);
-      else if (agreed) findings.push(notWhole(folder, manifest, chunks, missing));
+      else if (agreed && !findings.some(isReadFailure))
+        findings.push(notWhole(folder, manifest, chunks, missing));
     }
     return { owner, store, reports, roots };
   } catch (error) {

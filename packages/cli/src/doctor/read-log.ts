@@ -19,7 +19,7 @@ import { type DirectoryStores, findOwner } from '@smalti/node/internal';
 import { nodeHasher, nodePlatform } from '@smalti/platform-node';
 import { inspectSurvivor, isRolledBack, type SurvivingReplica } from '@smalti/raft';
 import { awaitStore } from '../data-directory/await-store.ts';
-import { damage, damageOf, type Finding, note } from './finding.ts';
+import { damage, damageOf, type Finding, isReadFailure, note } from './finding.ts';
 import { findingsLogger, meaningOfLog } from './findings-logger.ts';
 import { isOf, type ReadCheckpoints, rootIn } from './read-checkpoints.ts';
 
@@ -88,6 +88,8 @@ export async function readGroup(
       );
       return null;
     }
+    const hasUnreadFiles = findings.some(isReadFailure);
+    if (log.base.index > 0 && hasUnreadFiles) return null;
     if (log.base.index > 0 && (own === null || own.reports.length === 0)) {
       findings.push(damage('STORAGE_CORRUPT', `${ONLY_IN_CHECKPOINTS} ${log.base.index}`));
       return null;
@@ -96,7 +98,7 @@ export async function readGroup(
     const remains = await inspectSurvivor(stores, nodeHasher, async (manifest) =>
       rootIn(own as ReadCheckpoints, manifest),
     );
-    if (remains.doubt || isRolledBack(store.record?.bytes ?? new Uint8Array(0), group))
+    if (remains.doubt || (!hasUnreadFiles && isRolledBack(store.record?.bytes ?? new Uint8Array(0), group)))
       findings.push(inDoubt(remains));
     const root = remains.checkpoint === null ? null : rootIn(own as ReadCheckpoints, remains.checkpoint);
     const version = await readEntries(log, remains.cluster, nodeHasher);

@@ -3,7 +3,7 @@ import { showSummary } from '../backup-file/summary.ts';
 import { showBytes } from '../terminal/format.ts';
 import type { Report } from './examine.ts';
 import type { NodeReport } from './examine-node.ts';
-import type { Finding } from './finding.ts';
+import { type Finding, isReadFailure } from './finding.ts';
 import type { CheckpointReport } from './read-checkpoints.ts';
 import type { GroupReport } from './read-log.ts';
 
@@ -45,20 +45,24 @@ export function isWhole(report: Report): boolean {
 }
 
 export function verdictOf(report: Report): string {
-  const damages = findingsIn(report).filter(({ weight }) => weight === 'damage').length;
-  if (damages > 0) return `damaged: ${damages === 1 ? '1 problem' : `${damages} problems`} found, see above`;
+  const damages = findingsIn(report).filter(({ weight }) => weight === 'damage');
+  if (damages.length > 0) {
+    const count = damages.length === 1 ? '1 problem' : `${damages.length} problems`;
+    return `${damages.every(isReadFailure) ? 'not fully checked' : 'damaged'}: ${count} found, see above`;
+  }
   const users = report.nodes.filter(({ usedBy }) => usedBy !== null).length;
   return users === 0 ? 'whole' : 'whole, as far as can be checked while it is in use';
 }
 
 function showNode(node: NodeReport): string {
-  const { directory, node: id, usedBy, groups, checkpoints, space } = node;
+  const { directory, node: id, usedBy, groups, checkpoints, space, findings } = node;
+  const none = findings.some(isReadFailure) ? 'unknown' : 'none';
   const used = usedBy === null ? '' : `, in use: ${usedBy}`;
   return [
     `${directory}: ${id === null ? 'the directory of a node' : `node ${id}`}${used}\n`,
     ...groups.map(showGroup),
     lines([
-      ['checkpoints', checkpoints.length === 0 ? 'none' : checkpoints.map(showCheckpoint).join('; ')],
+      ['checkpoints', checkpoints.length === 0 ? none : checkpoints.map(showCheckpoint).join('; ')],
       ['space', showSpace(space)],
     ]),
   ].join('');

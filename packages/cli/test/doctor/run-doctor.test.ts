@@ -15,6 +15,8 @@ import { join } from 'node:path';
 import { chunkSourceOf, writeBackup } from '@smalti/backup';
 import { THOROUGH } from '@smalti/config/thorough';
 import {
+  DiskError,
+  type DiskFile,
   type Entry,
   EntryKind,
   encodeGenesis,
@@ -43,7 +45,7 @@ import {
 import { nodePlatform, openDisk } from '@smalti/platform-node';
 import { type ChunksOwner, findChunksOwner, openChunks } from '@smalti/storage-chunks';
 import { openWal } from '@smalti/storage-wal';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { runDoctor } from '../../src/doctor/run-doctor.ts';
 import { writeMarker } from '../../src/local-cluster/marker.ts';
 import {
@@ -198,6 +200,35 @@ describe('smalti doctor', () => {
     expect(report.nodes[0].groups[0].last.index).toBe(19);
   });
 
+  it.each([
+    ['pack-', 'denied'],
+    ['pack-', 'io'],
+    ['manifest-', 'denied'],
+    ['manifest-', 'io'],
+  ] as const)('claims no corruption if reads of %s files fail with %s', async (prefix, failure) => {
+    const disk = await openDisk(data);
+    const wal = await openWal({ ...platform, disk, node: toPeerId('n3') });
+    const log = await called<GroupLog>((done) => wal.openGroup(GROUP, done));
+    await called((done) => log.prunePrefix(12 as Index, done));
+    await called((done) => log.close(done));
+    await called((done) => wal.close(done));
+    const file = await new Promise<DiskFile>((resolve) =>
+      disk.open('identity', 'existing', (_, opened) => resolve(opened)),
+    );
+    await new Promise((resolve) => file.close(resolve));
+    const files: DiskFile = Object.getPrototypeOf(file);
+    const { readAt } = files;
+    const reads = vi.spyOn(files, 'readAt').mockImplementation(function (this: DiskFile, at, length, done) {
+      if (!this.path.includes(prefix)) return readAt.call(this, at, length, done);
+      queueMicrotask(() => done(new DiskError(failure, this.path, 'the read failed'), new Uint8Array(0)));
+    });
+    onTestFinished(() => reads.mockRestore());
+    const { code, out } = await doctor(data, false);
+    expect(code).toBe(1);
+    expect(out).toMatch(/the read failed.*: not fully checked: /s);
+    expect(out).not.toMatch(/corrupt|damaged|aside|backup/i);
+  });
+
   it('counts the chunks of a checkpoint that are missing or damaged', async () => {
     const [pack = ''] = readdirSync(join(data, 'checkpoints')).filter((name) => name.startsWith('pack-'));
     flip(join('checkpoints', pack), Math.floor(lastSector(join('checkpoints', pack)) / 2));
@@ -208,6 +239,7 @@ describe('smalti doctor', () => {
     expect(damages).toMatchObject([
       { message: expect.stringMatching(/at index 12 has \d+ of \d+ chunks missing/) },
     ]);
+    expect((await doctor(data, false)).out).toContain('harmless unless a checkpoint is reported');
   });
 
   it.each(['built-in', 'wrapped', 'plugin'] as const)(
