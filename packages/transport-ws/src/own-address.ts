@@ -2,9 +2,16 @@ import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { type HostPort, isLoopback, isWildcard, parseAddress, showAddress } from './address.ts';
 
+let lastHosts: readonly string[] = [];
+
 /** Returns the IP addresses of this machine. */
 function hostsOfThisMachine(): readonly string[] {
-  return Object.values(networkInterfaces()).flatMap((each = []) => each.map(({ address }) => address));
+  try {
+    lastHosts = Object.values(networkInterfaces()).flatMap((each = []) => each.map(({ address }) => address));
+  } catch {
+    // The query opens a socket, which fails while no descriptor is free.
+  }
+  return lastHosts;
 }
 
 /** How a node learned its own address, from most to least reliable. */

@@ -37,6 +37,8 @@ const PRESSING_BYTES = 72 * MIB;
 
 const MACHINE_BYTES = machineMemory(totalmem(), process.constrainedMemory?.() ?? 0);
 
+let lastResident = 0;
+
 /** The heap of this process. */
 export const processHeap: Heap = {
   get used() {
@@ -54,7 +56,12 @@ export const processHeap: Heap = {
   ),
   machine: MACHINE_BYTES,
   get resident() {
-    return process.memoryUsage.rss();
+    try {
+      lastResident = process.memoryUsage.rss();
+    } catch {
+      // On Linux the measurement opens a file, which fails while no descriptor is free.
+    }
+    return lastResident;
   },
   get allocated() {
     const { used_heap_size: heap, external_memory: outside } = getHeapStatistics();

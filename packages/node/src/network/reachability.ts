@@ -60,6 +60,13 @@ function hostOf(address: string): string {
   }
 }
 
+let lastHosts: readonly string[] = [];
+
 function hostsOfThisMachine(): readonly string[] {
-  return Object.values(networkInterfaces()).flatMap((each = []) => each.map((at) => at.address));
+  try {
+    lastHosts = Object.values(networkInterfaces()).flatMap((each = []) => each.map((at) => at.address));
+  } catch {
+    // The query opens a socket, which fails while no descriptor is free.
+  }
+  return lastHosts;
 }

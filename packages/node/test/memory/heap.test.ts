@@ -1,10 +1,22 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { lastingLimit, processHeap } from '../../src/memory/heap.ts';
 
 const MIB = 1024 * 1024;
 
 describe('the heap of a process', () => {
   const [NODE_22, NODE_24] = ['12.4.254.21-node.33', '13.6.233.10-node.28'];
+
+  it('keeps the last resident size while no file descriptor is free', () => {
+    const rss = vi
+      .spyOn(process.memoryUsage, 'rss')
+      .mockReturnValueOnce(MIB)
+      .mockImplementationOnce(() => {
+        throw new Error('EMFILE');
+      })
+      .mockReturnValueOnce(2 * MIB);
+    expect([processHeap.resident, processHeap.resident, processHeap.resident]).toEqual([MIB, MIB, 2 * MIB]);
+    rss.mockRestore();
+  });
 
   it.each([
     // These limits were read from Node.js: on a large machine with --max-old-space-size=512, and in containers without that flag.

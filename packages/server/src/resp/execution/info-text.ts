@@ -1,5 +1,5 @@
 import { totalmem } from 'node:os';
-import { calendarTimeOf } from '@smalti/node/internal';
+import { calendarTimeOf, processHeap } from '@smalti/node/internal';
 import type { ConnectionState } from '../context/connection-state.ts';
 
 /** The Redis version that this server reports. Clients use it to decide which commands to send. */
@@ -30,8 +30,8 @@ const SECTIONS: Readonly<Record<string, Section>> = {
     blocked_clients: server.blockedClients,
   }),
   Memory: ({ service }) => {
-    const { heapUsed, external, rss } = process.memoryUsage();
-    const { used, limit } = service.memory?.use ?? { used: heapUsed + external, limit: 0 };
+    const { allocated, resident: rss } = processHeap;
+    const { used, limit } = service.memory?.use ?? { used: allocated, limit: 0 };
     const scripts = service.machine.scriptCache;
     return {
       ...inBytes('used_memory', used),
