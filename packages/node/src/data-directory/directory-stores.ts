@@ -16,6 +16,7 @@ import type { NodePlugins } from '../plugins/node-plugins.ts';
 import { makeDirectory } from './create.ts';
 import { FileWatch, type WatchPorts } from './file-watch.ts';
 import { isNodeFile, NODE_FILES, NODE_FOLDERS, NODE_LOCK, PLUGIN_FILES } from './layout.ts';
+import type { StartWatch } from './start-watch.ts';
 import { CopyFailed, StoreCopy } from './store-copy.ts';
 import { readStoreRecord, type StoreRecord, writeStoreRecord } from './store-record.ts';
 import { WatchedDisk, watchPluginFiles, withholdWrites } from './watched-stores.ts';
@@ -83,6 +84,7 @@ export class DirectoryStores {
   /** True once the directory's lock is held. `openLog` can run more than once, because it is retried if the disk was full. */
   #isLocked = false;
   #watch: FileWatch | null = null;
+  #startWatch: StartWatch | undefined;
   readonly #releases: (() => Promise<void>)[] = [];
 
   constructor(data: string, plugins: NodePlugins, access?: ReadOnlyAccess) {
@@ -93,7 +95,8 @@ export class DirectoryStores {
   }
 
   /** Returns a watch over the files of the stores that are opened afterwards. Close it before those stores. */
-  watchFiles(ports: WatchPorts): FileWatch {
+  watchFiles(ports: WatchPorts, startWatch?: StartWatch): FileWatch {
+    this.#startWatch = startWatch;
     this.#watch ??= new FileWatch(ports);
     return this.#watch;
   }
@@ -198,7 +201,7 @@ export class DirectoryStores {
     const { file, omitted } = STORES[kind];
     if (this.#access === undefined || isBuiltIn) {
       const opened = await openDisk(directory, this.#access);
-      const disk = this.#watch === null ? opened : new WatchedDisk(opened, this.#watch);
+      const disk = this.#watch === null ? opened : new WatchedDisk(opened, this.#watch, this.#startWatch);
       return { ...platform, directory, disk, file: join(directory, file) };
     }
     // Only `disk` can be made read-only, and a plugin may use `directory` or `file` instead.

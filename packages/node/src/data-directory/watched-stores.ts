@@ -19,6 +19,7 @@ import { chunkFiles } from '@smalti/storage-chunks';
 import { walFiles } from '@smalti/storage-wal';
 import type { FileWatch, WatchOptions } from './file-watch.ts';
 import { NODE_FILES, PLUGIN_FILES } from './layout.ts';
+import type { StartWatch } from './start-watch.ts';
 
 const OPEN_FILE: WatchOptions = { comparesInode: true, holdsOpen: false };
 const CLOSED_FILE: WatchOptions = { comparesInode: true, holdsOpen: true };
@@ -78,18 +79,21 @@ export class WatchedDisk implements Disk {
   readonly location: string;
   readonly #disk: Disk;
   readonly #watch: FileWatch;
+  readonly #startWatch: StartWatch | undefined;
 
-  constructor(disk: Disk, watch: FileWatch) {
+  constructor(disk: Disk, watch: FileWatch, startWatch?: StartWatch) {
     this.location = disk.location;
     this.#disk = disk;
     this.#watch = watch;
+    this.#startWatch = startWatch;
   }
 
   open(path: string, mode: OpenMode, done: DiskCallback<DiskFile>): void {
     this.#run(path, done, (opened) =>
       this.#disk.open(path, mode, (error, file) => {
-        if (error === null) this.#add(path);
-        opened(error, file);
+        if (error !== null) return opened(error, file);
+        this.#add(path);
+        opened(null, this.#startWatch?.trackFile(file) ?? file);
       }),
     );
   }
@@ -143,14 +147,15 @@ export class WatchedDisk implements Disk {
       const { loss } = watch;
       if (loss !== null)
         return queueMicrotask(() => done(new DiskError('missing', path, loss), undefined as T));
-      call((error, value) => {
+      const ended: DiskCallback<T> = (error, value) => {
         if (error === null || error.code === 'full' || error.code === 'io' || !watch.isRunning)
           return done(error, value);
         // The call may have met a loss before the periodic check has.
         void watch
           .check()
           .then(() => (watch.loss === null ? done(error, value) : this.#run(path, done, call)));
-      });
+      };
+      call(this.#startWatch?.track(ended) ?? ended);
     });
   }
 }

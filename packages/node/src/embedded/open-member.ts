@@ -1,7 +1,8 @@
 import { type AnyStateMachine, SmaltiError } from '@smalti/core';
 import type { KvMachine } from '@smalti/keyspace';
-import { toLogger } from '@smalti/platform-node';
+import { nodeClock, toLogger } from '@smalti/platform-node';
 import { defaultIdIn, storedId } from '../data-directory/owner.ts';
+import { StartWatch } from '../data-directory/start-watch.ts';
 import type { CallsTo } from '../gateway/typed-calls.ts';
 import { type AnyGroup, type GroupOf, isKeyspace } from '../machine/node-machine.ts';
 import { KvNode } from '../runtime/kv-node.ts';
@@ -42,12 +43,16 @@ async function startMember<Machine extends AnyStateMachine>(
   deps: NodeDeps,
 ): Promise<Member<Machine>> {
   const data: unknown = Reflect.get(Object(options), 'data');
-  const [id, owner] = typeof data === 'string' ? await Promise.all([storedId(data), defaultIdIn(data)]) : [];
+  const quiet = new StartLogger();
+  const logger = toLogger(options?.logger, quiet);
+  const clock = deps.ports === undefined ? nodeClock : null;
+  const [id, owner] =
+    typeof data === 'string'
+      ? await new StartWatch(data, clock, logger).during(Promise.all([storedId(data), defaultIdIn(data)]))
+      : [];
   const settings = memberSettings(options, id, owner);
   const { keys, comments = [], doubt } = keysOf(options);
   const { signal, meter, tracer } = options;
-  const quiet = new StartLogger();
-  const logger = toLogger(options.logger, quiet);
   if (doubt !== null) logger.warn(doubt);
   // Each of these options may also be null or false, which means absent.
   const [abort, telemetry] = [signal || undefined, { meter: meter || null, tracer: tracer || null }];

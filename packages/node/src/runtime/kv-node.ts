@@ -19,6 +19,7 @@ import { DirectoryStores } from '../data-directory/directory-stores.ts';
 import { type RetryWhileFull, retryWhileFull } from '../data-directory/disk-full-retry.ts';
 import { DivergedStates } from '../data-directory/diverged-states.ts';
 import type { FileWatch } from '../data-directory/file-watch.ts';
+import { StartWatch } from '../data-directory/start-watch.ts';
 import { gatewayOf } from '../gateway/gateway.ts';
 import { type CallsTo, TypedCalls } from '../gateway/typed-calls.ts';
 import { type AnyGroup, type GroupOf, isKeyspace } from '../machine/node-machine.ts';
@@ -122,6 +123,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   readonly #shutdown = new Shutdown(this, this.#readiness, (maxMs) => this.#servers?.drain(maxMs));
   readonly #directory: NodeDirectory;
   #fileWatch: FileWatch | null = null;
+  #startWatch: StartWatch | null = null;
   #servers: NodeServers | null = null;
   #transport: NodeTransport | null = null;
 
@@ -178,6 +180,10 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     return this.#fileWatch?.loss ?? null;
   }
 
+  get waitsForDirectory(): boolean {
+    return this.#startWatch?.isStalled ?? false;
+  }
+
   get awaitedPeers(): string | null {
     // An ephemeral node that replaces another one but cannot reach its peers must not report ready, or a rollout would go on to stop the
     // nodes that hold the data.
@@ -209,6 +215,8 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     const node = new KvNode<Machine>(settings, deps);
     // Simulated nodes share no directories or ports with other nodes of the process.
     const isReal = deps.ports === undefined;
+    const watch = new StartWatch(settings.data, isReal ? nodeClock : null, logger);
+    node.#startWatch = watch;
     const start = async (): Promise<KvNode<Machine>> => {
       try {
         if (isReal) await awaitAbortedStarts(settings, signal);
@@ -218,11 +226,13 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
             node as NodeService as KvService,
           );
         events.starting?.(node);
-        await node.#start(keys, logger, events, signal);
+        await node.#start(keys, logger, events, watch, signal);
         return node;
       } catch (error) {
         await node.close().catch(() => {});
         throw error;
+      } finally {
+        watch.close();
       }
     };
     const started = start();
@@ -291,11 +301,12 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     keys: readonly Uint8Array[],
     logger: Logger,
     events: NodeEvents<Machine>,
+    watch: StartWatch,
     signal: AbortSignal | undefined,
   ): Promise<void> {
     const settings = this.#settings;
     const { closers } = this.#shutdown;
-    const cluster = settings.data === '' ? settings.cluster : await this.#directory.check(logger);
+    const cluster = settings.data === '' ? settings.cluster : await this.#directory.check(logger, watch);
     const servers = await this.#serve(logger);
     const { scheduler } = this;
     const { backgroundPercent } = settings.checkpoints;
@@ -313,10 +324,10 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     this.#transport = transport;
     const stores = new DirectoryStores(settings.data, this.plugins);
     closers.push(() => stores.release());
-    if (settings.data !== '') this.#fileWatch = stores.watchFiles(platform);
+    if (settings.data !== '') this.#fileWatch = stores.watchFiles(platform, watch);
     closers.push(() => transport.close());
     events.listening?.();
-    const withSpace: RetryWhileFull = (work) => retryWhileFull(work, platform, signal);
+    const withSpace: RetryWhileFull = (work) => retryWhileFull(() => watch.during(work()), platform, signal);
     const { node, ...opened } = await this.#open(keys, transport, platform, withSpace, events, stores);
     // From now on the node owns the transport and closes it, so drop the cleanup function.
     closers.pop();
@@ -341,8 +352,9 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     if (hasOpener) await this.#openArchive(settings, platform);
     if (isSnapshotStateMachine(this.checkedMachine))
       checkpoints = new WatchedLeases(await opened.openCheckpoints(), platform.clock);
-    if (settings.data !== '') this.audit = await AuditLog.open(settings.data, settings.id, platform);
-    saver = checkpoints && (await DivergedStates.open(settings.data, checkpoints, platform));
+    if (settings.data !== '')
+      this.audit = await watch.during(AuditLog.open(settings.data, settings.id, platform));
+    saver = checkpoints && (await watch.during(DivergedStates.open(settings.data, checkpoints, platform)));
     const saving = checkpoints && saver && { store: checkpoints, saver };
     this.failed = node.failed;
     const heap = this.#deps.ports === undefined ? processHeap : this.#deps.heap;
@@ -367,15 +379,16 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     const claim = settings.data === '' ? {} : await withSpace(() => this.#directory.claim(platform));
     const named = { ...settings, cluster, group: opened.group };
     const warning = await this.#bootstrapWarningOption(keys, platform);
-    const group = await withSpace(() =>
+    // Joining also runs the program's code, so only its disk calls are watched.
+    const join = () =>
       node.join({
         ...joinOptions(named, keys, this.checkedMachine, saving, ordered, this.plugins, this.archive?.parts),
         ...joinTicketOptions(settings, servers.tickets, () => platform.clock.wallNow()),
         ...claim,
         ...warning,
         ...(preparer === null ? {} : { preparer }),
-      }),
-    );
+      });
+    const group = await retryWhileFull(join, platform, signal);
     this.#fileWatch?.start();
     this.#serveGroup(group, checkpoints, platform, events);
   }
@@ -398,7 +411,10 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     if (settings.data === '')
       return openMemoryNode(settings, transport, platform, this.plugins, this.#deps.memoryStores);
     await withSpace(() => makeDirectory(settings.data, settingName(settings, 'data')));
-    const progress = (done: number, all: number) => events.reading?.(done, all);
+    const progress = (done: number, all: number) => {
+      this.#startWatch?.recordProgress();
+      events.reading?.(done, all);
+    };
     const { signature } = this.machine;
     return await openNode({ ...settings, signature }, keys, transport, platform, withSpace, progress, stores);
   }

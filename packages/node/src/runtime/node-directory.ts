@@ -8,6 +8,7 @@ import { storeId } from '../data-directory/owner.ts';
 import { markRemoved, renewIfRemoved } from '../data-directory/removed-marker.ts';
 import { RestoreMarker } from '../data-directory/restore-marker.ts';
 import { refuseUnfinished } from '../data-directory/restore-target.ts';
+import type { StartWatch } from '../data-directory/start-watch.ts';
 import { isKeyspace } from '../machine/node-machine.ts';
 import type { NodePlugins } from '../plugins/node-plugins.ts';
 import type { NodeService } from '../service/node-service.ts';
@@ -38,13 +39,13 @@ export class NodeDirectory {
   }
 
   /** Refuses a start that cannot succeed, before any port is opened. Returns the cluster that the node must belong to, or null. */
-  async check(logger: Logger): Promise<string | null> {
+  async check(logger: Logger, watch: StartWatch): Promise<string | null> {
     const settings = this.#settings;
     const dataName = settingName(settings, 'data');
-    await checkDirectory(settings.data, dataName);
-    await refuseUnfinished(settings.data, dataName);
-    await refuseAbandoned(settings.data, dataName);
-    const pinned = settings.ephemeral ? await this.#renew(settings.data) : null;
+    await watch.during(checkDirectory(settings.data, dataName));
+    await watch.during(refuseUnfinished(settings.data, dataName));
+    await watch.during(refuseAbandoned(settings.data, dataName));
+    const pinned = settings.ephemeral ? await watch.during(this.#renew(settings.data)) : null;
     await refuseUnreachable(settings, logger);
     await refuseJoiningItself(settings, logger);
     return settings.cluster ?? pinned;

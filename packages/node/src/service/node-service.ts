@@ -78,6 +78,8 @@ export interface NodeService<Machine = AnyStateMachine> {
   readonly disk?: DiskUse | null;
   /** Describes the files that the data directory has lost while the node was running. Null or absent if it has lost none. */
   readonly fileLoss?: string | null;
+  /** True while the node's start is stalled, because its data directory does not respond. */
+  readonly waitsForDirectory?: boolean;
   /** The shortest election timeout, if it is not the default. A longer one allows larger commands. */
   readonly electionMinMs?: number | undefined;
   /** The keyspace notification flags, used unless the group has stored its own. Default: none. */

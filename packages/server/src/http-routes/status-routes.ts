@@ -27,7 +27,7 @@ export function statusRoutes(service: NodeService): Hono<HttpEnv> {
   app.on(['GET', 'OPTIONS'], '/healthz', (context) => context.json({ status: 'alive' }));
 
   const readiness = (context: Context<HttpEnv>): Response => {
-    if (service.group === null) throw notReady();
+    if (service.group === null) throw notOpen(service);
     const why = service.awaitedPeers;
     if (why) return context.json({ status: 'waiting', why });
     if (service.fileLoss)
@@ -43,7 +43,7 @@ export function statusRoutes(service: NodeService): Hono<HttpEnv> {
 
   app.get('/status', async (context) => {
     const { group } = service;
-    if (group === null) throw notReady();
+    if (group === null) throw notOpen(service);
     // The peers are asked first, so that the digest is as recent as the rest of the status.
     const backups = context.req.query('backups') === 'true' ? { backups: await askForBackups(service) } : {};
     const wanted = context.req.query('digest');
@@ -63,6 +63,15 @@ export function statusRoutes(service: NodeService): Hono<HttpEnv> {
   for (const path of ['/healthz', '/readyz', '/status'])
     app.all(path, (context) => Promise.reject(onlyGet(context)));
   return app;
+}
+
+function notOpen({ waitsForDirectory }: NodeService): HttpError {
+  if (!waitsForDirectory) return notReady();
+  return new HttpError(
+    503,
+    'NOT_READY',
+    'this node is starting, and waits for its data directory: check its disk',
+  );
 }
 
 /** The fields that `/status` adds to the status of the group. */

@@ -57,6 +57,20 @@ function call(
 }
 
 describe('a load balancer', () => {
+  it.each(['/readyz', '/status'])(
+    'learns from %s that a start waits for the data directory',
+    async (path) => {
+      const { group } = service;
+      Object.assign(service, { group: null, waitsForDirectory: true });
+      const reply = await call('GET', path);
+      Object.assign(service, { group, waitsForDirectory: false });
+      expect(reply).toMatchObject({
+        status: 503,
+        json: { code: 'NOT_READY', message: expect.stringContaining('waits for its data directory') },
+      });
+    },
+  );
+
   it.each(['OPTIONS /', 'OPTIONS /readyz', 'GET /readyz'])(
     'checks readiness with %s over HTTP/1.0',
     async (line) => {

@@ -1,0 +1,99 @@
+import type { Clock, DiskCallback, DiskFile, Logger, Timer } from '@smalti/core';
+
+const SAMPLE_EVERY_MS = 1_000;
+/** Samples are counted instead of time, so that a pause of the process does not look like a hung disk. */
+const MAX_IDLE_SAMPLES = 10;
+
+/** Notices that a start waits for its data directory without progress, and warns once. After the start, the group detects stalls. */
+export class StartWatch {
+  readonly #directory: string;
+  readonly #logger: Logger;
+  #clock: Pick<Clock, 'setTimer'> | null;
+  #timer: Timer | null = null;
+  #pending = 0;
+  #idleSamples = 0;
+  #hasWarned = false;
+
+  /** @param clock is null for a node on virtual time, which is not watched. */
+  constructor(directory: string, clock: Pick<Clock, 'setTimer'> | null, logger: Logger) {
+    this.#directory = directory;
+    this.#clock = directory === '' ? null : clock;
+    this.#logger = logger;
+  }
+
+  get isStalled(): boolean {
+    return this.#idleSamples >= MAX_IDLE_SAMPLES;
+  }
+
+  recordProgress(): void {
+    this.#idleSamples = 0;
+  }
+
+  /** Watches work that waits only for the directory. Returns the same promise. */
+  during<T>(work: Promise<T>): Promise<T> {
+    if (this.#clock === null) return work;
+    this.#begin();
+    const end = (): void => this.#end();
+    work.then(end, end);
+    return work;
+  }
+
+  /** Watches one call of a disk. Pass the result to that call instead of `done`. */
+  track<T>(done: DiskCallback<T>): DiskCallback<T> {
+    if (this.#clock === null) return done;
+    this.#begin();
+    return (error, value) => {
+      this.#end();
+      done(error, value);
+    };
+  }
+
+  /** Returns a file whose calls are watched until the start ends. */
+  trackFile(file: DiskFile): DiskFile {
+    if (this.#clock === null) return file;
+    return {
+      get path() {
+        return file.path;
+      },
+      ...(file.readNow && { readNow: file.readNow.bind(file) }),
+      readAt: (offset, length, done) => file.readAt(offset, length, this.track(done)),
+      writeAt: (offset, bytes, done) => file.writeAt(offset, bytes, this.track(done)),
+      writeAndSync: (offset, bytes, done) => file.writeAndSync(offset, bytes, this.track(done)),
+      sync: (done) => file.sync(this.track(done)),
+      allocate: (length, done) => file.allocate(length, this.track(done)),
+      truncate: (length, done) => file.truncate(length, this.track(done)),
+      size: (done) => file.size(this.track(done)),
+      close: (done) => file.close(this.track(done)),
+    };
+  }
+
+  close(): void {
+    this.#clock = null;
+    this.#timer?.cancel();
+    this.recordProgress();
+  }
+
+  #begin(): void {
+    if (this.#pending++ === 0) this.#schedule();
+  }
+
+  #end(): void {
+    this.recordProgress();
+    if (--this.#pending === 0) this.#timer?.cancel();
+  }
+
+  #schedule(): void {
+    this.#timer = this.#clock?.setTimer(SAMPLE_EVERY_MS, () => this.#sample()) ?? null;
+  }
+
+  #sample(): void {
+    this.#idleSamples++;
+    this.#schedule();
+    if (!this.isStalled || this.#hasWarned) return;
+    this.#hasWarned = true;
+    this.#logger.warn(
+      `startup is waiting for the data directory ${this.#directory}, and has made no progress for ` +
+        `${(MAX_IDLE_SAMPLES * SAMPLE_EVERY_MS) / 1_000} s: check its disk or mount. Startup continues when the storage responds`,
+    );
+  }
+}
