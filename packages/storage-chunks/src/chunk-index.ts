@@ -31,6 +31,8 @@ const NO_PACK = 0xffff_ffff;
 
 /** The index of all durable chunks in the store. */
 export class ChunkIndex {
+  /** Called after a damaged chunk has been removed. */
+  onDamage: () => void = () => {};
   readonly #table = new ChunkTable(COLUMNS);
   /** The packs that hold indexed chunks, by number. */
   readonly #packs = new Map<number, Pack>();
@@ -112,6 +114,7 @@ export class ChunkIndex {
     this.forget(row);
     this.generation += 1;
     place.pack.damagedIn = this.generation;
+    this.onDamage();
   }
 
   /** Records an I/O error, and keeps the chunk. Returns false if the chunk was already unreadable, or has moved meanwhile. */

@@ -124,6 +124,10 @@ export class ChunkStore implements SnapshotStore {
     return this.#leases.take(root, untilMs);
   }
 
+  onDamage(listener: () => void): void {
+    this.#deps.index.onDamage = listener;
+  }
+
   onFault(listener: (error: SmaltiError) => void): void {
     if (!this.#closed) this.#journal.onFault(listener);
   }

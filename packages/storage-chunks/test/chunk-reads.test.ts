@@ -78,9 +78,12 @@ describe('chunks that are requested in one turn', () => {
     const rotten = names[10] as ChunkName;
     const pack = Buffer.from(world.node.disk.contents('pack-0000000001'));
     world.node.disk.corrupt('pack-0000000001', pack.indexOf(chunks.get(rotten) as Uint8Array) + 9);
+    let reports = 0;
+    store.onDamage?.(() => reports++);
     const found = all(world, store, names);
     expect(names.filter((_, i) => found[i] === null)).toEqual([rotten]);
     expect(names.filter((name) => !store.has(name))).toEqual([rotten]);
+    expect(reports).toBe(1);
   });
 
   it('are read completely if their pack is removed meanwhile, and its file is closed afterwards', () => {

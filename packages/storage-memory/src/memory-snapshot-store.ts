@@ -70,6 +70,7 @@ export class MemorySnapshotStore implements SnapshotStore {
   readonly #leases = new Set<Lease>();
   #fault: SmaltiError | null = null;
   #crashed = false;
+  #onDamage: () => void = () => {};
   #timer: { cancel(): void } | null = null;
   /** The fault listener. Null once it has been called or the store is closing. */
   #onFault: ((error: SmaltiError) => void) | null = null;
@@ -155,6 +156,10 @@ export class MemorySnapshotStore implements SnapshotStore {
     };
   }
 
+  onDamage(listener: () => void): void {
+    this.#onDamage = listener;
+  }
+
   onFault(listener: (error: SmaltiError) => void): void {
     if (this.#fault?.code === 'STORAGE_CLOSED') return;
     this.#onFault = listener;
@@ -197,6 +202,7 @@ export class MemorySnapshotStore implements SnapshotStore {
     if (bytes === undefined) return null;
     if (nameOfChunk(bytes, this.#options.hasher) === name) return Uint8Array.from(bytes);
     this.data.parts.delete(name);
+    this.#onDamage();
     return null;
   }
 

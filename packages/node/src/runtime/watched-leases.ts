@@ -81,6 +81,10 @@ export class WatchedLeases implements SnapshotStore {
     };
   }
 
+  onDamage(listener: () => void): void {
+    this.#store.onDamage?.(listener);
+  }
+
   onFault(listener: (error: SmaltiError) => void): void {
     this.#store.onFault?.(listener);
   }

@@ -2,6 +2,7 @@ import {
   type Anchor,
   CHECKPOINT_VERSION,
   type CheckpointOutcome,
+  type ChunkName,
   type Cursor,
   decodeMarker,
   decodeOutcome,
@@ -36,6 +37,7 @@ import { type CheckpointStart, CheckpointsInLog, type OpenMarker } from './check
 import { findLostChunks } from './chunk-check.ts';
 import { Cutting } from './cutting.ts';
 import type { RepairPort } from './damage-repair.ts';
+import { DamageWatch } from './damage-watch.ts';
 import { KEPT_CHECKPOINTS, KeptCheckpoints } from './kept-checkpoints.ts';
 import { joinsLog } from './local-repair.ts';
 import { Pager, type PagerDeps } from './pager.ts';
@@ -100,6 +102,7 @@ export class Checkpointer {
   readonly #deps: CheckpointerDeps;
   readonly #agreement: Agreement;
   readonly #cutting: Cutting;
+  readonly #damageWatch: DamageWatch;
   readonly #kept: KeptCheckpoints;
   readonly #pruner: Pruner;
   readonly #quarantine: Quarantine;
@@ -113,6 +116,8 @@ export class Checkpointer {
   /** The open checkpoint marker at the time when this node's checkpoint for it failed. */
   #gaveUpOn: OpenMarker | null = null;
   #repaired: Repaired | null = null;
+  /** A checkpoint at or after this index must replace a damaged one. It is 0 if none was damaged. */
+  #rewriteAt = 0;
   #timer: Timer | null = null;
   #timerAt = Number.POSITIVE_INFINITY;
   #closed = false;
@@ -174,6 +179,14 @@ export class Checkpointer {
       ({ root }, chunk) => root === this.#computed?.root && this.pager?.lost(chunk),
     );
     this.#kept.loadedAt(start?.anchor.at.index ?? 0);
+    this.#damageWatch = new DamageWatch({
+      context,
+      store,
+      // The repair of a paged state verifies all chunks itself.
+      readsLeaves: this.pager === null,
+      newest: () => this.#kept.newest,
+      lacks: (checkpoint, chunk) => this.#replaceDamaged(checkpoint, chunk),
+    });
     this.#pruner = new Pruner(options.keepBytes, {
       context,
       driver,
@@ -399,7 +412,8 @@ export class Checkpointer {
   /** Requests a checkpoint. Concurrent requests share one. */
   take(signal?: AbortSignal): Promise<Anchor> {
     const { newest } = this.#kept;
-    const { newsAt, markerIndex } = this.#checkpointsInLog;
+    const { markerIndex } = this.#checkpointsInLog;
+    const newsAt = Math.max(this.#checkpointsInLog.newsAt, this.#rewriteAt);
     if (newest !== null && newest.at.index >= newsAt) return Promise.resolve(newest);
     // If the last checkpoint marker entry will yield no checkpoint on this node, a new marker is needed even though nothing has changed.
     const wanted = markerIndex < newsAt || this.#comes() ? newsAt : markerIndex + 1;
@@ -458,10 +472,13 @@ export class Checkpointer {
     inMs = Math.min(inMs, pagerMs, this.#unsaved.poll(now));
     // The repair of an unreadable state may need any checkpoint and any entry that this node has.
     const { isUnreadable } = this.#quarantine;
-    if (isUnreadable) this.#kept.announce();
-    else {
+    if (isUnreadable) {
+      this.#kept.announce();
+      this.#damageWatch.cancel();
+    } else {
       this.#kept.retain(this.#keptCount());
       inMs = Math.min(inMs, this.#kept.poll(now), this.#pruner.poll(now));
+      if (!this.isQuarantined) inMs = Math.min(inMs, this.#damageWatch.poll(now));
     }
     const agreed = isUnreadable ? this.#newestAgreed() : this.#checkpointsInLog.agreed;
     inMs = Math.min(inMs, this.#quarantine.poll(now, agreed));
@@ -474,6 +491,7 @@ export class Checkpointer {
     this.#closed = true;
     this.#timer?.cancel();
     this.#cutting.close();
+    this.#damageWatch.cancel();
     this.pager?.reset();
     this.#kept.close();
     this.#unsaved.close();
@@ -492,6 +510,18 @@ export class Checkpointer {
       this.#timer = null;
       this.#deps.context.wake();
     });
+  }
+
+  /** Without paging, the next checkpoint repairs the damage: it reads the whole state if a chunk that it would reuse is missing. */
+  #replaceDamaged({ at }: Anchor, chunk: ChunkName): void {
+    if (this.pager !== null) {
+      this.pager.lost(chunk);
+      return;
+    }
+    this.#note(
+      `the checkpoint at ${at.index} has lost chunk ${chunk}: writing a new checkpoint from memory; check this node's disk`,
+    );
+    this.#rewriteAt = Math.max(at.index, this.#checkpointsInLog.markerIndex) + 1;
   }
 
   /** Quarantines a paged state once one of its chunks could not be read. */
@@ -541,6 +571,7 @@ export class Checkpointer {
     const cut = open !== null && own !== null && isAnchor(own, open.at);
     const wanted = Math.max(
       this.#waiters.wanted,
+      this.#rewriteAt,
       this.pager?.wantsMarker === true ? markerIndex + 1 : 0,
     ) as Index;
     const { progress } = this.#cutting;

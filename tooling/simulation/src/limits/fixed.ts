@@ -104,6 +104,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
   ],
   'paces or bounds a repair, and shows only in faults that outlast a run': [
     'raft/damage-repair',
+    'raft/damage-watch',
     'raft/quarantine:MAX_TRANSFERS',
     'raft/checkpointer:MAX_KEPT_CHECKPOINTS',
     'raft/kept-checkpoints:KEPT_CHECKPOINTS',

@@ -75,6 +75,7 @@ export function observedSnapshots(
       };
     },
     onFault: (listener) => store.onFault?.(listener),
+    onDamage: (listener) => store.onDamage?.(listener),
     close: (done) => store.close(done),
   };
 }

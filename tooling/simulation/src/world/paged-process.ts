@@ -191,6 +191,7 @@ export class PagedProcess implements PagedHooks {
       drop: (anchor, done) => store.drop(anchor, done),
       lease: (root, untilMs) => store.lease(root, untilMs),
       onFault: (listener) => store.onFault?.(listener),
+      onDamage: (listener) => store.onDamage?.(listener),
       close: (done) => store.close(done),
     };
   }

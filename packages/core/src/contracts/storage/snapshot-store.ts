@@ -105,6 +105,12 @@ export interface SnapshotStore {
    * Without this method, an idle group notices the failure only when it next uses the store.
    */
   onFault?(listener: (error: SmaltiError) => void): void;
+  /**
+   * Registers a listener that is called whenever a read has found a corrupt chunk, which now counts as missing. An I/O error is not
+   * reported. The listener replaces any earlier one, and may be called during the read. Without this method, damage that a backup or a
+   * peer finds stays until the next checkpoint.
+   */
+  onDamage?(listener: () => void): void;
   /** Completes pending work and releases the directory. Called once, as the last call. */
   close(done: StoreCallback): void;
 }

@@ -70,6 +70,7 @@ export function checkedSnapshotStore(store: SnapshotStore, ports: GuardPorts & S
       };
     },
     onFault: (listener) => watchFaults(guard, store, listener),
+    ...(typeof store.onDamage === 'function' ? { onDamage: guard.command(store, '', 'onDamage') } : {}),
     close: (done) => close.call([], done),
   };
 }

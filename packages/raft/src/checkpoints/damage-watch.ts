@@ -1,0 +1,74 @@
+import { type Anchor, backoffMs, type ChunkName, type SnapshotStore } from '@smalti/core';
+import { run } from '@smalti/core/steps';
+import type { GroupContext } from '../group/context.ts';
+import { findLostChunks } from './chunk-check.ts';
+
+/** The first and the longest pause between two checks, in milliseconds. They bound the work that a failing disk causes. */
+const FIRST_PAUSE_MS = 5_000;
+const MAX_PAUSE_MS = 300_000;
+
+/** The dependencies of {@link DamageWatch}. */
+export interface DamageWatchDeps {
+  readonly context: Pick<GroupContext, 'platform' | 'wake'>;
+  readonly store: SnapshotStore;
+  /** True if a check reads the leaves too. A store replaces only the chunks that it knows to be damaged. */
+  readonly readsLeaves: boolean;
+  newest(): Anchor | null;
+  /** Called after each check that finds the newest agreed checkpoint incomplete. */
+  lacks(checkpoint: Anchor, chunk: ChunkName): void;
+}
+
+/** Checks the newest agreed checkpoint after any reader has found damage in the store, and again until that checkpoint is whole. */
+export class DamageWatch {
+  readonly #deps: DamageWatchDeps;
+  #isDue = false;
+  #check: object | null = null;
+  #nextAt = 0;
+  #failures = 0;
+
+  constructor(deps: DamageWatchDeps) {
+    this.#deps = deps;
+    deps.store.onDamage?.(() => {
+      this.#isDue = true;
+      deps.context.wake();
+    });
+  }
+
+  /** Forgets the damage that was reported so far, and ends a running check. */
+  cancel(): void {
+    this.#isDue = false;
+    this.#check = null;
+  }
+
+  /** Starts a check if one is due. @returns the milliseconds until the next call is needed, unless an event comes first. */
+  poll(now: number): number {
+    if (!this.#isDue || this.#check !== null) return Number.POSITIVE_INFINITY;
+    if (now < this.#nextAt) return this.#nextAt - now;
+    this.#isDue = false;
+    const checkpoint = this.#deps.newest();
+    if (checkpoint !== null) this.#start(checkpoint);
+    return Number.POSITIVE_INFINITY;
+  }
+
+  #start(checkpoint: Anchor): void {
+    const { context, store, readsLeaves, newest, lacks } = this.#deps;
+    const check = { reads: () => readsLeaves, isCancelled: (): boolean => this.#check !== check };
+    const lease = store.lease(checkpoint.root, Number.MAX_SAFE_INTEGER);
+    this.#check = check;
+    // The store reports its own failure to the group.
+    run(findLostChunks({ ...context.platform, store }, checkpoint.root, check), (_, lost) => {
+      lease.release();
+      if (check.isCancelled()) return;
+      this.#check = null;
+      const isWhole = lost?.length === 0;
+      this.#isDue ||= !isWhole;
+      this.#failures = isWhole ? 0 : this.#failures + 1;
+      const pauseMs = backoffMs(FIRST_PAUSE_MS, Math.max(1, this.#failures), MAX_PAUSE_MS);
+      this.#nextAt = context.platform.clock.now() + pauseMs;
+      // The store still has a chunk whose read has failed with an I/O error.
+      const missing = lost?.find((name) => !store.has(name));
+      if (missing !== undefined && newest()?.root === checkpoint.root) lacks(checkpoint, missing);
+      context.wake();
+    });
+  }
+}

@@ -1,0 +1,55 @@
+import type { ChunkName } from '@smalti/core';
+import { describe, expect, it } from 'vitest';
+import { Cluster, type Options, PAGING } from './counters-cluster.ts';
+
+/** Returns an idle group with two checkpoints that share no leaf, and the store of a follower, or of the sole voter. */
+async function idle(size: number, options: Options = {}) {
+  const cluster = await new Cluster(size, () => options).ready();
+  await cluster.add(0, 300);
+  const older = await cluster.checkpoint();
+  await cluster.add(0, 300);
+  const newest = await cluster.checkpoint();
+  const store = cluster.store(size === 1 ? 'n1' : (await cluster.followers())[0].id);
+  /** Damages the chunks, and reads only the first, as a backup would. */
+  const rot = (chunks: readonly ChunkName[]): void => {
+    for (const name of chunks) store.data.parts.set(name, new Uint8Array(9));
+    store.get(chunks[0] as ChunkName, () => {});
+  };
+  const warnings = () => cluster.logs.filter((text) => text.includes('a new checkpoint from memory')).length;
+  return { cluster, store, older, newest, rot, warnings };
+}
+
+describe('damage that a reader of the store finds', () => {
+  it.each([
+    { size: 1, isPaged: false },
+    { size: 3, isPaged: false },
+    { size: 3, isPaged: true },
+  ])('is repaired in an idle group with %o', async ({ size, isPaged }) => {
+    const { cluster, store, newest, rot, warnings } = await idle(size, isPaged ? { paging: PAGING } : {});
+    rot(newest.slice(0, 2));
+    await cluster.sim.runFor(4_000);
+    expect(newest.filter((name) => store.getNow(name) === null)).toEqual([]);
+    await cluster.sim.runFor(20_000);
+    expect(warnings()).toBe(isPaged ? 0 : 1);
+    await cluster.expectHealthy(600);
+  });
+
+  it('causes no checkpoint if the newest has only an I/O error', async () => {
+    const { cluster, store, older, newest, rot, warnings } = await idle(1);
+    const [before, get] = [store.manifests(), store.get.bind(store)];
+    store.get = (name, done) => get(name, (error, bytes) => done(error, name === newest[0] ? null : bytes));
+    rot(older);
+    await cluster.sim.runFor(20_000);
+    expect([store.manifests(), warnings()]).toEqual([before, 0]);
+  });
+
+  it('causes few checkpoints if it keeps coming back', async () => {
+    const { cluster, newest, rot, warnings } = await idle(1);
+    for (let second = 0; second < 60; second++) {
+      rot(newest.slice(0, 1));
+      await cluster.sim.runFor(1_000);
+    }
+    expect(warnings()).toBeGreaterThan(1);
+    expect(warnings()).toBeLessThan(6);
+  });
+});
