@@ -75,7 +75,7 @@ export async function fetchBackup(
   request: BackupRequest,
   into: BackupFile,
 ): Promise<Failure | null> {
-  const { take, credentials, timeoutMs } = request;
+  const { take, credentials, timeoutMs, progress } = request;
   // Nodes of earlier releases send an old checkpoint unless `fresh` is given.
   const query = new URLSearchParams({ timeout: String(timeoutMs), fresh: String(take !== null) });
   if (take !== null) query.set('quorumTimeout', String(take.quorumTimeoutMs));
@@ -105,7 +105,7 @@ export async function fetchBackup(
   }).finally(() => answered.abort());
   if ('code' in begun) return begun;
   if (begun.statusCode !== 200) return await refusal(address, begun);
-  return await receive(address, begun, into, request);
+  return await receive(address, begun, into, progress);
 }
 
 /** Shows the progress of a checkpoint until `signal` aborts. The size of the previous checkpoint serves as the total. */
@@ -133,7 +133,7 @@ async function receive(
   address: string,
   response: IncomingMessage,
   into: BackupFile,
-  { credentials, progress }: BackupRequest,
+  progress: ProgressCallback,
 ): Promise<Failure | null> {
   const all = Number(response.headers['smalti-bytes'] ?? 0);
   const chunks: AsyncIterator<Buffer> = response[Symbol.asyncIterator]();
@@ -143,8 +143,7 @@ async function receive(
       try {
         next = await chunks.next();
       } catch (error) {
-        const cause = (await causeOfInterruption(address, response, credentials)) ?? (error as Error).message;
-        const why = `the backup was interrupted after ${done} bytes: ${cause}`;
+        const why = `the backup was interrupted after ${done} bytes: ${(error as Error).message}; see the node's log for the cause, and run the command again`;
         return unanswered(address, why, false).failure;
       }
       if (next.done === true) return null;
@@ -155,20 +154,6 @@ async function receive(
   } finally {
     response.destroy();
   }
-}
-
-/** Asks the node why it has broken off a response. Returns null if it does not say. Nodes of earlier releases send no id. */
-async function causeOfInterruption(
-  address: string,
-  response: IncomingMessage,
-  credentials: Credentials,
-): Promise<string | null> {
-  const id = response.headers['smalti-backup-id'];
-  if (typeof id !== 'string') return null;
-  const path = `/admin/backup?${new URLSearchParams({ interrupted: id })}`;
-  const request = { method: 'GET', path, body: null, isForOperator: true } as const;
-  const answer = await sendRequest(address, request, credentials, SLACK_MS);
-  return answer.ok && typeof answer.body.cause === 'string' ? answer.body.cause : null;
 }
 
 async function refusal(address: string, response: IncomingMessage): Promise<Failure> {

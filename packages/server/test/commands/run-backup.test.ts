@@ -253,13 +253,13 @@ describe('smalti backup', () => {
     expect(JSON.parse(asked.out)).toMatchObject({ code: 'NO_CHECKPOINT' });
   });
 
-  it('names the lost chunk for which the node has interrupted the download', async () => {
+  it('points to the log of a node that has interrupted the download', async () => {
     await checkpoints.keep(machineOf(5_000), 10);
     const { parts } = checkpoints.inner.data;
     const lost = [...parts.keys()].at(-100);
     parts.delete(lost as never);
     const { code, error } = await run();
-    expect([code, error]).toEqual([1, expect.stringContaining(`chunk ${lost}: it is missing`)]);
+    expect([code, error]).toEqual([1, expect.stringContaining("see the node's log")]);
   });
 
   it('reports a path that cannot be written', async () => {

@@ -18,9 +18,6 @@ const MAX_BACKUPS = 2;
 
 /** The number of backups in progress on each node, keyed by the node's checkpoints object. */
 const reading = new WeakMap<KvCheckpoints, number>();
-/** The last backup that each node has interrupted. Its client can ask for the cause, which a broken response cannot carry. */
-const interrupted = new WeakMap<KvCheckpoints, { readonly id: string; readonly cause: string }>();
-let lastBackupId = 0;
 
 export const BACKUP_ROUTE: AdminRoute = {
   method: 'GET',
@@ -46,11 +43,6 @@ async function sendBackup(
   const quorumWaitMs = fresh === true ? timeoutMs : Math.min(timeoutMs, QUORUM_WAIT_MS);
   const quorumTimeoutMs = timeoutOf(context, MAX_TAKE_MS, quorumWaitMs, 'quorumTimeout');
   if (checkpoints === null) throw noCheckpoints(service);
-  const askedId = context.req.query('interrupted');
-  if (askedId !== undefined) {
-    const last = interrupted.get(checkpoints);
-    return context.json({ cause: last?.id === askedId ? last.cause : null });
-  }
   const { signal } = context.req.raw;
   const newest = (): Manifest | undefined => checkpoints.store.manifests().findLast(({ agreed }) => agreed);
   let stale = fresh === false;
@@ -87,12 +79,9 @@ async function sendBackup(
   context.header('smalti-index', String(manifest.anchor.index));
   context.header('smalti-term', String(manifest.anchor.term));
   context.header('smalti-bytes', String(manifest.bytes));
-  const id = String(++lastBackupId);
-  context.header('smalti-backup-id', id);
   return context.body(
     streamBackupFile(checkpoints, manifest, (error) => {
       logger.error('a backup was interrupted', { index: manifest.anchor.index, error });
-      interrupted.set(checkpoints, { id, cause: (error as Error).message });
       // The headers are already sent, so breaking the connection is the only way to signal that the backup is incomplete.
       context.env.outgoing.destroy();
     }),
