@@ -15,6 +15,7 @@ import {
   type MemberKey,
   memberId,
   memberIncarnation,
+  membersOf,
   ORIGIN,
   payloadOf,
   SmaltiError,
@@ -478,7 +479,9 @@ export class Checkpointer {
     } else {
       this.#kept.retain(this.#keptCount());
       inMs = Math.min(inMs, this.#kept.poll(now), this.#pruner.poll(now));
-      if (!this.isQuarantined) inMs = Math.min(inMs, this.#damageWatch.poll(now));
+      // A checkpoint in progress may be about to replace the damaged one.
+      if (!this.isQuarantined && this.#cutting.isIdle && this.#checkpointsInLog.open === null)
+        inMs = Math.min(inMs, this.#damageWatch.poll(now));
     }
     const agreed = isUnreadable ? this.#newestAgreed() : this.#checkpointsInLog.agreed;
     inMs = Math.min(inMs, this.#quarantine.poll(now, agreed));
@@ -512,14 +515,18 @@ export class Checkpointer {
     });
   }
 
-  /** Without paging, the next checkpoint repairs the damage: it reads the whole state if a chunk that it would reuse is missing. */
+  /** The next checkpoint writes a missing chunk again. If a paged state still needs the chunk, that checkpoint starts a repair instead. */
   #replaceDamaged({ at }: Anchor, chunk: ChunkName): void {
-    if (this.pager !== null) {
-      this.pager.lost(chunk);
+    const loss = `the checkpoint at ${at.index} has lost chunk ${chunk}`;
+    // A repair without peers may fail, and the node would then refuse to read its intact data.
+    if (this.pager !== null && membersOf(this.#deps.context.consensus.configuration).length === 1) {
+      this.#note(
+        `${loss}, and no other member has a copy: check this node's disk, and keep your last backup`,
+      );
       return;
     }
     this.#note(
-      `the checkpoint at ${at.index} has lost chunk ${chunk}: writing a new checkpoint from memory; check this node's disk`,
+      `${loss}: writing a new checkpoint. Keep this node running until that is done, and check its disk`,
     );
     this.#rewriteAt = Math.max(at.index, this.#checkpointsInLog.markerIndex) + 1;
   }

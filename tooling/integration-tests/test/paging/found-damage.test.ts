@@ -15,7 +15,7 @@ async function idle(size: number, options: Options = {}) {
     for (const name of chunks) store.data.parts.set(name, new Uint8Array(9));
     store.get(chunks[0] as ChunkName, () => {});
   };
-  const warnings = () => cluster.logs.filter((text) => text.includes('a new checkpoint from memory')).length;
+  const warnings = () => cluster.logs.filter((text) => text.includes('writing a new checkpoint')).length;
   return { cluster, store, older, newest, rot, warnings };
 }
 
@@ -30,8 +30,19 @@ describe('damage that a reader of the store finds', () => {
     await cluster.sim.runFor(4_000);
     expect(newest.filter((name) => store.getNow(name) === null)).toEqual([]);
     await cluster.sim.runFor(20_000);
-    expect(warnings()).toBe(isPaged ? 0 : 1);
+    expect(warnings()).toBe(1);
     await cluster.expectHealthy(600);
+  });
+
+  it('leaves a paged sole member serving, although all its checkpoints have lost the chunk', async () => {
+    const { cluster, newest, rot } = await idle(1, { paging: PAGING });
+    await cluster.add(0, 1);
+    await cluster.checkpoint();
+    rot(newest.slice(-1));
+    await cluster.sim.runFor(20_000);
+    expect(cluster.logs).toContainEqual(expect.stringContaining('no other member has a copy'));
+    expect(cluster.member('n1').group.status().checkpoints?.diverged).toBeNull();
+    await cluster.add(0, 1);
   });
 
   it('causes no checkpoint if the newest has only an I/O error', async () => {
