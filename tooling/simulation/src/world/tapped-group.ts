@@ -35,7 +35,6 @@ export function tappedGroup(
       tap.arrive(bond, lane, bytes, (copy) => events.message(tapped(bond), lane, copy)),
     writable: (bond, lane) => events.writable(tapped(bond), lane),
     arriving: (bond, lane) => events.arriving?.(tapped(bond), lane),
-    arriving: (bond, lane) => events.arriving?.(tapped(bond), lane),
     objected: (bond) => events.objected?.(tapped(bond)),
     unbonded: (bond, reason) => {
       tap.unbonded?.(bond);
