@@ -133,7 +133,10 @@ describe('an opener as the machine', () => {
     const retry = (signal?: AbortSignal) =>
       openSmalti({ data, id: 'one', machine: names, logger, ...(signal && { signal }) });
     const untilWaiting = async () => {
-      while (vi.getTimerCount() === 0) await nextTurn();
+      // A start also sets shorter timers, which watch its disk.
+      const setTimer = vi.spyOn(globalThis, 'setTimeout');
+      while (!setTimer.mock.calls.some(([, ms]) => ms === 5_000)) await nextTurn();
+      setTimer.mockRestore();
     };
     const tooEarly = retry().catch((error) => error);
     await untilWaiting();
