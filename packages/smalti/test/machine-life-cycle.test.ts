@@ -136,7 +136,8 @@ describe('an opener as the machine', () => {
       // A start also sets shorter timers, which watch its disk.
       const setTimer = vi.spyOn(globalThis, 'setTimeout');
       while (!setTimer.mock.calls.some(([, ms]) => ms === 5_000)) await nextTurn();
-      setTimer.mockRestore();
+      // After `mockRestore`, a later file's `restoreAllMocks` would put the fake timer back.
+      vi.restoreAllMocks();
     };
     const tooEarly = retry().catch((error) => error);
     await untilWaiting();
