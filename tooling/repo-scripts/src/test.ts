@@ -29,6 +29,9 @@ import { lint, root, runNode, turbo, typecheck, vitestCommand } from './turbo.ts
 /** Fresh seeds start at a number up to this one. */
 const MAX_FIRST_SEED = 900_000_000;
 
+/** A batch of the default run that takes this long has hung. Without a limit, each of its tests could wait for its own timeout. */
+const MAX_BATCH_MS = 15 * 60_000;
+
 const { isThorough, parts } = parseArguments(process.argv.slice(2).filter((arg) => arg !== '--'));
 const seed = process.env.SMALTI_SEED || String(randomInt(1_000, MAX_FIRST_SEED));
 const seedLines = isThorough ? [`fresh seeds start at ${seed}; SMALTI_SEED=${seed} repeats them`] : [];
@@ -121,13 +124,14 @@ async function runBatch({ folder, files }: Batch): Promise<void> {
     cwd: vitest.cwd,
     env: { ...env, ...vitest.env, SMALTI_TEST_REPORTS: reports },
     output: 'pipe',
+    ...(isThorough ? {} : { timeoutMs: MAX_BATCH_MS }),
   });
   if (status !== 0) console.log(output);
   const report = readJson(join(reports, 'tests.json'));
-  if (report === undefined) return fail(`${name}: Vitest wrote no report`);
+  const seconds = ((performance.now() - started) / 1_000).toFixed(1);
+  if (report === undefined) return fail(`${name}: Vitest ended after ${seconds} s without a report`);
   report.unhandled = readJson(join(reports, 'unhandled.json'));
   const result = countReport(report);
-  const seconds = ((performance.now() - started) / 1_000).toFixed(1);
   console.log(`${seconds.padStart(8)} s  ${name}: ${summaryLine(result)}`);
   counts = add(counts, result);
   skips.push(...skipsOf(report));

@@ -82,12 +82,13 @@ export function turbo(args: readonly string[], options: CommandOptions): SpawnSy
 /** Runs a Node.js program beside other work. It returns the output, and with `inherit` also prints it as it arrives. */
 export function runNode(
   args: readonly string[],
-  options: Omit<CommandOptions, 'timeoutMs'>,
+  options: CommandOptions,
 ): Promise<{ readonly status: number | null; readonly output: string }> {
   const child = spawn(process.execPath, args, {
     cwd: options.cwd ?? root,
     env: { ...process.env, ...options.env },
     stdio: ['ignore', 'pipe', 'pipe'],
+    timeout: options.timeoutMs,
   });
   let output = '';
   const streams = [child.stdout, child.stderr];
