@@ -19,7 +19,7 @@ const LENGTH = 2;
 const TOUCHED = 3;
 /** The last index generation in which the chunk's subtree was found complete. */
 const WHOLE = 4;
-/** What this process knows about the stored copy: a {@link Copy}. */
+/** The state of the stored copy, as far as this process knows: a {@link Copy}. */
 const COPY = 5;
 const COLUMNS = 6;
 

@@ -66,7 +66,7 @@ export class Collector {
   #lacksRoom = false;
   /** The inner nodes whose loss has paused collection, with their bytes if a put has supplied them. */
   readonly #lostParents = new Map<ChunkName, Uint8Array | null>();
-  /** What the current round has met: an incomplete tree, a subtree that it cannot mark, and an I/O error. */
+  /** The problems that the current round has met: an incomplete tree, a subtree that it cannot mark, and an I/O error. */
   #met = { incomplete: false, unknown: false, unreadable: false };
   #retries = 0;
   #running = false;

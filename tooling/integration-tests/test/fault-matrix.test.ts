@@ -8,7 +8,7 @@ import { runFault, type Victim } from '../src/fault-matrix/run.ts';
  * bystander on another node. Unpaged nodes run the keyspace, where the first client also holds a lock with the default TTL, and a watch.
  */
 
-/** What the fault does to its victims. */
+/** The effect of a fault on its victims. */
 type Effect =
   /** They stay ready. */
   | 'none'

@@ -79,7 +79,7 @@ export interface NodeReport {
   /** How long the node has known the current leader. */
   readonly ledMs: number | null;
   readonly online: boolean;
-  /** What the node waits for, while it is stalled. Releases up to 0.5.0 do not report it. */
+  /** The node's stall, if it has one. Releases up to 0.5.0 do not report it. */
   readonly stall?: { readonly waitsFor: string } | null;
   /** The reason why the node is degraded. */
   readonly trouble: string | null;

@@ -98,7 +98,7 @@ export interface GroupStatus {
 export interface StallStatus {
   /** Whether the node fails to `store` entries, or to `apply` committed ones. If both fail, this is `store`. */
   readonly work: 'store' | 'apply';
-  /** What the node waits for, in words that follow "waits for", such as `free disk space`. The wording may change. */
+  /** The cause of the stall, in words that follow "waits for", such as `free disk space`. The wording may change. */
   readonly waitsFor: string;
   /** The milliseconds since the work came to a stop. */
   readonly ms: number;

@@ -53,7 +53,7 @@ export class StallDetector {
     return { work, waitsFor: stop.waitsFor, ms: Math.floor(this.#clock.now() - stop.since) };
   }
 
-  /** What a checkpoint that does not advance waits for, or null. That alone is no stall, because the node still serves. */
+  /** The reason why a checkpoint does not advance, or null. That alone is no stall, because the node still serves. */
   get checkpointWaitsFor(): string | null {
     return this.#checkpoint.stop?.waitsFor ?? null;
   }

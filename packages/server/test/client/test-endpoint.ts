@@ -72,7 +72,7 @@ export class RawClient {
   applied = 0;
   /** True if the last frame reported that the node's state has diverged. */
   diverged = false;
-  /** What the last frame reported about the node's ability to serve. */
+  /** The node's ability to serve, as the last frame reported it. */
   health = { online: false, stalled: false };
   /** The bytes that the node believes to be unsent. */
   unsentBytes = 0;
