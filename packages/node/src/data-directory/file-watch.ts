@@ -117,7 +117,8 @@ export class FileWatch {
     let isLost = true;
     try {
       const { ino, size } = await this.#stat(path);
-      if (file.inode === undefined || (!file.isInodeFinal && !file.isLost)) {
+      // A file that returns with an unknown inode may be a copy, which the writes through a store's descriptor do not reach.
+      if (file.isLost ? file.inode === undefined && file.holdsOpen : !file.isInodeFinal) {
         file.inode = ino;
         file.isInodeFinal = size > 0;
       }

@@ -144,3 +144,18 @@ it('delays no write while a check hangs', async () => {
   await Promise.all([write(), put()]);
   expect(watch.loss).toBeNull();
 });
+
+it.each([
+  { file: 'a closed file', holdsOpen: true, isStillLost: false },
+  { file: 'a file that a store writes', holdsOpen: false, isStillLost: true },
+])('judges the return of $file whose inode it never saw', async ({ holdsOpen, isStillLost }) => {
+  const examine = vi.fn().mockRejectedValue({ code: 'ENOENT' });
+  const clock = { setTimer: () => ({ cancel() {} }) };
+  const watch = new FileWatch({ clock, logger: silentLogger, stat: examine });
+  await watch.add(join(tmpdir(), 'smalti-no-such-folder', 'file'), { comparesInode: true, holdsOpen });
+  await watch.check();
+  expect(watch.loss).not.toBeNull();
+  examine.mockResolvedValue({ ino: 7n, size: 1n });
+  await watch.check();
+  expect(watch.loss !== null).toBe(isStillLost);
+});
