@@ -143,7 +143,7 @@ async function receive(
       try {
         next = await chunks.next();
       } catch (error) {
-        const why = `the backup was interrupted after ${done} bytes: ${(error as Error).message}; see the node's log for the cause, and run the command again`;
+        const why = `the backup was interrupted after ${done} bytes: ${(error as Error).message}; see the node's log for the cause before you run the command again`;
         return unanswered(address, why, false).failure;
       }
       if (next.done === true) return null;

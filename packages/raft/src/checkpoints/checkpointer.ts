@@ -15,7 +15,6 @@ import {
   type MemberKey,
   memberId,
   memberIncarnation,
-  membersOf,
   ORIGIN,
   payloadOf,
   SmaltiError,
@@ -183,7 +182,7 @@ export class Checkpointer {
     this.#damageWatch = new DamageWatch({
       context,
       store,
-      // The repair of a paged state verifies all chunks itself.
+      // A paged state can be too large to read for damage that may lie in another checkpoint.
       readsLeaves: this.pager === null,
       newest: () => this.#kept.newest,
       lacks: (checkpoint, chunk) => this.#replaceDamaged(checkpoint, chunk),
@@ -339,6 +338,7 @@ export class Checkpointer {
 
   /** Returns how many agreed checkpoints to keep. A repair that is not verified yet may have to fall back to an earlier one. */
   #keptCount(): number {
+    if (this.#damageWatch.isUnverified && !this.#cutting.waitsForSpace) return MAX_KEPT_CHECKPOINTS;
     const repaired = this.#repaired;
     if (repaired === null) return KEPT_CHECKPOINTS;
     if (!repaired.isVerified && this.pager?.isChecking === true) return MAX_KEPT_CHECKPOINTS;
@@ -519,9 +519,10 @@ export class Checkpointer {
   #replaceDamaged({ at }: Anchor, chunk: ChunkName): void {
     const loss = `the checkpoint at ${at.index} has lost chunk ${chunk}`;
     // A repair without peers may fail, and the node would then refuse to read its intact data.
-    if (this.pager !== null && membersOf(this.#deps.context.consensus.configuration).length === 1) {
+    if (this.pager !== null && !this.#deps.repair.hasPeers()) {
       this.#note(
-        `${loss}, and no other member has a copy: check this node's disk, and keep your last backup`,
+        `${loss}, and no connected member has a copy. This node may stop serving at its next checkpoint or backup: ` +
+          'start another member that has the data, or copy out the data that you need, and keep your last backup',
       );
       return;
     }

@@ -11,7 +11,10 @@ const MAX_PAUSE_MS = 300_000;
 export interface DamageWatchDeps {
   readonly context: Pick<GroupContext, 'platform' | 'wake'>;
   readonly store: SnapshotStore;
-  /** True if a check reads the leaves too. A store replaces only the chunks that it knows to be damaged. */
+  /**
+   * True if every check reads the leaves too. A store replaces only the chunks that it knows to be damaged. The replacement of a damaged
+   * checkpoint is always read in full.
+   */
   readonly readsLeaves: boolean;
   newest(): Anchor | null;
   /** Called after each check that finds the newest agreed checkpoint incomplete. */
@@ -22,6 +25,8 @@ export interface DamageWatchDeps {
 export class DamageWatch {
   readonly #deps: DamageWatchDeps;
   #isDue = false;
+  /** The last checkpoint that lacked a chunk, until a check finds none missing. */
+  #damaged: ChunkName | null = null;
   #check: object | null = null;
   #nextAt = 0;
   #failures = 0;
@@ -34,9 +39,15 @@ export class DamageWatch {
     });
   }
 
+  /** True from the loss of a chunk until a replacement is verified, which may have reused other damaged chunks unread. */
+  get isUnverified(): boolean {
+    return this.#damaged !== null;
+  }
+
   /** Forgets the damage that was reported so far, and ends a running check. */
   cancel(): void {
     this.#isDue = false;
+    this.#damaged = null;
     this.#check = null;
   }
 
@@ -52,7 +63,11 @@ export class DamageWatch {
 
   #start(checkpoint: Anchor): void {
     const { context, store, readsLeaves, newest, lacks } = this.#deps;
-    const check = { reads: () => readsLeaves, isCancelled: (): boolean => this.#check !== check };
+    const isReplacement = this.#damaged !== null && this.#damaged !== checkpoint.root;
+    const check = {
+      reads: () => readsLeaves || isReplacement,
+      isCancelled: (): boolean => this.#check !== check,
+    };
     const lease = store.lease(checkpoint.root, Number.MAX_SAFE_INTEGER);
     this.#check = check;
     // The store reports its own failure to the group.
@@ -67,6 +82,7 @@ export class DamageWatch {
       this.#nextAt = context.platform.clock.now() + pauseMs;
       // The store still has a chunk whose read has failed with an I/O error.
       const missing = lost?.find((name) => !store.has(name));
+      this.#damaged = missing === undefined ? null : checkpoint.root;
       if (missing !== undefined && newest()?.root === checkpoint.root) lacks(checkpoint, missing);
       context.wake();
     });

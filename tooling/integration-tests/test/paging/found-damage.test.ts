@@ -34,13 +34,31 @@ describe('damage that a reader of the store finds', () => {
     await cluster.expectHealthy(600);
   });
 
-  it('leaves a paged sole member serving, although all its checkpoints have lost the chunk', async () => {
+  it('keeps the last whole checkpoint until the replacement is verified', async () => {
+    const { cluster, store, newest, rot } = await idle(1);
+    const [whole, damaged] = store.manifests();
+    const reused = newest[1] as ChunkName;
+    // The lost root hides the damaged leaf from the first check.
+    rot([damaged?.root as ChunkName, reused]);
+    await cluster.sim.runFor(3_000);
+    expect(store.data.parts.get(reused)).toHaveLength(9);
+    expect(store.manifests()).toEqual([whole, expect.anything(), expect.anything()]);
+    await cluster.sim.runFor(30_000);
+    expect(store.getNow(reused)).not.toBeNull();
+    expect(store.manifests()).toHaveLength(2);
+    await cluster.expectHealthy(600);
+  });
+
+  it('leaves a paged voter without a connected peer serving, although all its checkpoints have lost the chunk', async () => {
     const { cluster, newest, rot } = await idle(1, { paging: PAGING });
+    await cluster.boot('n2', { peers: undefined as never, join: ['n1'], preference: 'observer' });
+    await cluster.untilServing('n2');
+    cluster.kill('n2');
     await cluster.add(0, 1);
     await cluster.checkpoint();
     rot(newest.slice(-1));
     await cluster.sim.runFor(20_000);
-    expect(cluster.logs).toContainEqual(expect.stringContaining('no other member has a copy'));
+    expect(cluster.logs).toContainEqual(expect.stringContaining('no connected member has a copy'));
     expect(cluster.member('n1').group.status().checkpoints?.diverged).toBeNull();
     await cluster.add(0, 1);
   });
