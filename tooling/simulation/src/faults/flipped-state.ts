@@ -9,6 +9,8 @@ export const flippedState: Fault = {
     const member = targetOf(world, params);
     const { machine, id, live } = member;
     if (machine === null || live === null || world.settings.checkpoints === undefined) return null;
+    // A paged node would take the flipped bits for its machine's initial items, and keep them in every local repair.
+    if (member.paged !== null && live.status().applied.index === 0) return null;
     if (!world.budget.mayFlip(id)) return null;
     machine.flip(Number(params.bits));
     // Snapshots captured before the flip are still correct.
