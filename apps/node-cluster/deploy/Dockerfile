@@ -15,6 +15,9 @@ RUN npx --yes pnpm@10 install --filter '{.}' --frozen-lockfile --ignore-scripts 
 
 # Nothing of Node.js but its program: no package manager, no headers.
 FROM debian:bookworm-slim
+RUN apt-get update \
+ && apt-get install --yes --no-install-recommends tini \
+ && rm -r /var/lib/apt/lists/*
 COPY --from=build /usr/local/bin/node /usr/local/bin/
 COPY --from=build /app /usr/local/lib/smalti
 RUN ln -s ../lib/smalti/dist/smalti/bin/smalti.js /usr/local/bin/smalti \
@@ -28,5 +31,6 @@ WORKDIR /data
 VOLUME /data
 EXPOSE 7001 8001 9001
 HEALTHCHECK --interval=15s --timeout=5s --start-period=30s CMD ["node", "/usr/local/lib/smalti/health.mjs"]
-ENTRYPOINT ["smalti"]
+# Process 1 loses a signal for which it has no handler yet, so an init takes that place. With -s, it also works below another init.
+ENTRYPOINT ["tini", "-s", "--", "smalti"]
 CMD ["--help"]

@@ -22,6 +22,9 @@ x-node: &node
     key: { condition: service_completed_successfully }
   # The same for all: a node is called as its host.
   entrypoint:
+    - tini
+    - -s
+    - --
     - sh
     - -c
     - >-

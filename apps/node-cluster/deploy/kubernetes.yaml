@@ -74,7 +74,7 @@ spec:
           envFrom: [{ secretRef: { name: smalti-env, optional: true } }]
           # The first three found the group. Pods that come when there are more replicas join it.
           # [::] accepts IPv4 too, but cannot be bound where IPv6 is disabled.
-          command: [sh, -c]
+          command: [tini, -s, "--", sh, -c]
           args:
             - >-
               case "$POD" in

@@ -90,7 +90,7 @@ describe('the deployment files', () => {
     const nodes = Object.entries<{ hostname: string; entrypoint: string[] }>(services).slice(1);
     const peers = Object.fromEntries(nodes.map(([name]) => [name, `${name}:9001`]));
     for (const [name, { hostname, entrypoint }] of nodes) {
-      const script = entrypoint[2]?.replaceAll('$$', '$') ?? '';
+      const script = entrypoint.at(-1)?.replaceAll('$$', '$') ?? '';
       expect(await settingsOf(wordsOf(script, { HOSTNAME: hostname }))).toMatchObject({
         id: name,
         peers,
@@ -116,6 +116,16 @@ describe('the deployment files', () => {
       archive: 's3://backups/orders?region=eu-west-1',
       passwords: [expect.any(String)],
     });
+  });
+
+  it('start every node below an init, also where they replace the entry point', () => {
+    const documents = parseAllDocuments(read('kubernetes.yaml')).map((each) => each.toJS());
+    const commands: string[][] = [
+      JSON.parse(/^ENTRYPOINT (.*)/m.exec(read('Dockerfile'))?.[1] ?? ''),
+      parse(read('compose.yaml'), { merge: true }).services.n1.entrypoint,
+      documents.find(({ kind }) => kind === 'StatefulSet').spec.template.spec.containers[0].command,
+    ];
+    for (const command of commands) expect(command.slice(0, 3)).toEqual(['tini', '-s', '--']);
   });
 
   it('make Docker build the image once, and never pull it', () => {

@@ -37,7 +37,7 @@ describe('the image', needs('podman', 'runc', 'mmdebstrap', 'namespaces'), () =>
       '--network=none',
       `--name=${name}`,
       '--read-only',
-      '--entrypoint=["sh","-c"]',
+      '--entrypoint=["tini","-s","--","sh","-c"]',
       IMAGE,
       script,
     );
