@@ -116,6 +116,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   #repeatedThrough = 0;
   #writtenBytes = 0;
   #gainedBytes = 0;
+  #appliedWrites = 0;
 
   /** Group time of the last entry that was applied here, in milliseconds. */
   get time(): number {
@@ -143,6 +144,14 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   /** The bytes by which transactions that may free memory have grown the state instead. The count is local, like {@link writtenBytes}. */
   get gainedBytes(): number {
     return this.#gainedBytes;
+  }
+
+  /**
+   * The number of write commands that this process has applied. Each write of a transaction counts, and a script counts once. The count is
+   * local, like {@link writtenBytes}.
+   */
+  get appliedWrites(): number {
+    return this.#appliedWrites;
   }
 
   /** Returns the size of a job's data; 0 if the lease is no longer the job's. */
@@ -311,7 +320,10 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
 
   #run(step: KvStep, time: number, budget: Budget | null): KvResult {
     const operation = operationOf(step.op);
-    if (!isQueryOpcode(operation.number)) this.#moveTo(time, REMOVED_BY_COMMAND);
+    if (!isQueryOpcode(operation.number)) {
+      this.#moveTo(time, REMOVED_BY_COMMAND);
+      this.#appliedWrites++;
+    }
     if (step.op === 'effects') return this.#replay(step, time, budget);
     if (budget === null) return this.#execute(operation, step);
     const cost = this.#charge(budget, step);

@@ -79,3 +79,14 @@ it('counts the growth by writes, scripts and checkpoints separately from the gro
   expect(machine.writtenBytes).toBe(written);
   expect(restored(machine).writtenBytes).toBe(machine.memory);
 });
+
+it('counts each write of a shared entry, and none of its reads', () => {
+  const machine = new KvMachine();
+  const write = { op: 'set', key: 'a', value: '1', when: 'always', expiry: 'never', get: false } as const;
+  machine.apply(write, { time: 0 });
+  machine.apply(
+    { op: 'transaction', conditions: [], steps: [write, { op: 'get', key: 'a' }, write] },
+    { time: 0 },
+  );
+  expect(machine.appliedWrites).toBe(3);
+});

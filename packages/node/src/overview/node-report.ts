@@ -32,6 +32,7 @@ export function nodeReport(
     trouble: service.fileLoss ?? nodeTrouble(status, service.memory) ?? backupTrouble(service),
     committed: committed.index,
     applied: applied.index,
+    ...(isKeyspace(service.machine) ? { writes: service.machine.appliedWrites } : {}),
     log,
     keys: isKeyspace(service.machine) ? service.machine.size : 0,
     memory: service.memory?.use ?? null,

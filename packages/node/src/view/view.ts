@@ -85,6 +85,8 @@ export interface NodeReport {
   readonly trouble: string | null;
   readonly committed: number;
   readonly applied: number;
+  /** The number of writes that this process has applied. It is absent for a custom machine, and in releases up to 0.5.0. */
+  readonly writes?: number;
   readonly log: { readonly first: number; readonly last: number; readonly bytes: number };
   /** The number of keys in the keyspace; 0 for a custom machine. */
   readonly keys: number;

@@ -10,7 +10,7 @@ import {
   percentOf,
   textOf,
 } from '../../src/dashboard/browser/bytes.ts';
-import { bytes, duration, milliseconds } from '../../src/dashboard/browser/format.ts';
+import { bytes, duration, milliseconds, syncItems } from '../../src/dashboard/browser/format.ts';
 import { summaryOf } from '../../src/dashboard/browser/health.ts';
 import { eventsOf, latencyOf, Rates } from '../../src/dashboard/browser/history.ts';
 import { otherDashboards } from '../../src/dashboard/browser/other-dashboards.ts';
@@ -134,10 +134,26 @@ describe('the dashboard’s summary of a cluster', () => {
     expect(eventsOf(view).map(({ text }) => text)).toEqual(['a 9000', 'b 20', 'a 10']);
   });
 
-  it('counts commits per second, whichever node leads', () => {
+  it('counts the writes that share entries, but not those that a node replays', () => {
+    const rates = new Rates(3);
+    const see = (time: number, n1: Partial<NodeReport>, n2: Partial<NodeReport>) =>
+      rates.see(viewOf([member('n1', { upMs: time, ...n1 }), member('n2', { upMs: time, ...n2 })], { time }));
+    see(1_000, { applied: 0, writes: 0 }, { applied: 100, writes: 9_000 });
+    // n1 catches up, and then restarts.
+    see(2_000, { applied: 110, writes: 9_500 }, { applied: 110, writes: 9_500 });
+    see(3_000, { applied: 120, writes: 30, upMs: 5 }, { applied: 120, writes: 9_700 });
+    expect(rates.all).toEqual([500, 200]);
+    expect(rates.entriesPerSecond).toBe(10);
+  });
+
+  it('names the unit of a catch-up', () => {
+    expect(syncItems(1, 'log-replay')).toBe('1 log entry');
+    expect(syncItems(8, 'snapshot-sync')).toBe('8 chunks or log entries');
+  });
+
+  it('counts entries per second if no node counts writes, whichever node leads', () => {
     const rates = new Rates(2);
-    const see = (time: number, committed: number) =>
-      rates.see(viewOf([member('n1', { committed })], { time }));
+    const see = (time: number, applied: number) => rates.see(viewOf([member('n1', { applied })], { time }));
     see(0, 100);
     see(1_000, 300);
     // The same view again.

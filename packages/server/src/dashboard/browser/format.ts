@@ -41,6 +41,12 @@ export function counted(number: number, noun: string): string {
   return `${count(number)} ${noun}${number === 1 ? '' : 's'}`;
 }
 
+/** Formats the amount that a sync strategy has fetched. A strategy with checkpoints reports one sum of their chunks and the later entries. */
+export function syncItems(number: number, strategy: string): string {
+  const [chunks, entries] = number === 1 ? ['chunk', 'log entry'] : ['chunks', 'log entries'];
+  return `${count(number)} ${strategy === 'log-replay' ? entries : `${chunks} or ${entries}`}`;
+}
+
 /** Formats a rate, with one decimal if it is below 10. Null stands for a rate that is not known yet. */
 export function perSecond(rate: number | null): string {
   if (rate === null) return '…';

@@ -1,4 +1,4 @@
-import type { ClusterView, EventReport } from '@smalti/node/view';
+import type { ClusterView, EventReport, NodeReport } from '@smalti/node/view';
 import { milliseconds } from './format.ts';
 
 /** Equal events within this many milliseconds count as one, because the clocks of the nodes differ slightly. */
@@ -19,11 +19,20 @@ export function eventsOf({ members }: ClusterView): EventReport[] {
   return distinct.reverse().slice(0, MAX_EVENTS);
 }
 
-/** The number of entries committed per second, for each sample of the cluster view. */
+interface Sample {
+  readonly time: number;
+  /** The highest index that any node has applied so far. */
+  readonly applied: number;
+  readonly reports: readonly NodeReport[];
+}
+
+/** The number of writes per second, for each sample of the cluster view. */
 export class Rates {
+  /** The newest rate of log entries. Many writes can share one entry. */
+  entriesPerSecond = 0;
   readonly #maxSamples: number;
   readonly #rates: number[] = [];
-  #last: { readonly time: number; readonly committed: number } | null = null;
+  #last: Sample | null = null;
 
   /** @param maxSamples the number of samples to keep. */
   constructor(maxSamples: number) {
@@ -42,12 +51,29 @@ export class Rates {
   see({ time, members }: ClusterView): void {
     const last = this.#last;
     if (last !== null && time <= last.time) return;
-    const committed = Math.max(last?.committed ?? 0, ...members.map(({ report }) => report?.committed ?? 0));
-    this.#last = { time, committed };
+    const reports = members.flatMap(({ report }) => report ?? []);
+    const applied = Math.max(last?.applied ?? 0, ...reports.map((report) => report.applied));
+    this.#last = { time, applied, reports };
     if (last === null) return;
-    this.#rates.push(((committed - last.committed) * 1_000) / (time - last.time));
+    this.entriesPerSecond = ((applied - last.applied) * 1_000) / (time - last.time);
+    this.#rates.push(this.entriesPerSecond * writesPerEntry(last.reports, reports));
     if (this.#rates.length > this.#maxSamples) this.#rates.shift();
   }
+}
+
+/**
+ * Returns the writes per log entry between two samples, on the node that was furthest ahead. The nodes' counters cannot be used directly,
+ * because each starts with its process, and races while its node catches up. Without a counter, an entry counts as one write.
+ */
+function writesPerEntry(earlier: readonly NodeReport[], later: readonly NodeReport[]): number {
+  for (const before of [...earlier].sort((a, b) => b.applied - a.applied)) {
+    const now = later.find(({ id, incarnation }) => id === before.id && incarnation === before.incarnation);
+    if (now?.writes === undefined || before.writes === undefined) continue;
+    const hasRestarted = now.upMs < before.upMs || now.writes < before.writes;
+    if (!hasRestarted && now.applied > before.applied)
+      return (now.writes - before.writes) / (now.applied - before.applied);
+  }
+  return 1;
 }
 
 /**

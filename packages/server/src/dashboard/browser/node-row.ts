@@ -1,7 +1,7 @@
 import type { CatchUpReport, ClusterView, MemberView } from '@smalti/node/view';
 import { type Action, actionsOf } from './actions.ts';
 import { arrange, button, make, setText } from './dom.ts';
-import { bytes, count, duration, list, milliseconds } from './format.ts';
+import { bytes, count, duration, list, milliseconds, syncItems } from './format.ts';
 import { type Condition, conditionOf } from './health.ts';
 import { knownToken } from './requests.ts';
 
@@ -171,7 +171,9 @@ function factsOf(view: ClusterView, { id, incarnation, report }: MemberView, con
 
 function progressOf(session: CatchUpReport): string {
   const { phase, bytesDone, bytesTotal, partsReused, peers, sources, leftMs, tookMs, outcome } = session;
-  const from = Object.entries(sources).map(([peer, chunks]) => `${count(chunks)} from ${peer}`);
+  const from = Object.entries(sources).map(
+    ([peer, items]) => `${syncItems(items, session.strategy)} from ${peer}`,
+  );
   const had = from.length === 0 ? '' : `: ${list(from)}`;
   if (outcome === 'done') return `caught up in ${duration(tookMs)}${had}`;
   if (outcome !== null) return `${outcome} after ${duration(tookMs)}${had}`;

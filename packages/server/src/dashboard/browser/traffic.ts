@@ -10,14 +10,14 @@ const TILE_PX = 7;
 
 const rates = new Rates(SECONDS);
 
-/** Draws the cluster's write rate, and returns the current rate. */
+/** Draws the cluster's write rate, and returns the current number of log entries per second. */
 export function showTraffic(view: ClusterView): number {
   rates.see(view);
   const { all, newest } = rates;
   drawBars(byId('bars'), all, SECONDS, 'Writes');
   setText(byId('rate'), newest === null ? '…' : `${count(newest)} per second`);
   setText(byId('latency'), latencyOf(view, all));
-  return newest ?? 0;
+  return rates.entriesPerSecond;
 }
 
 /** Draws the rates of the last `seconds` as one column of tiles each, with the newest on the right. */
