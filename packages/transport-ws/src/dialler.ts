@@ -2,7 +2,7 @@ import type { LookupFunction, Socket } from 'node:net';
 import type { Lane, Refusal } from '@smalti/core';
 import { WebSocket } from 'ws';
 import { parseAddress, showAddress } from './address.ts';
-import { lossOf, wasReached } from './losses.ts';
+import { CHECK_PEER_PORT, lossOf, mayBeTlsMismatch } from './losses.ts';
 import type { WsCertificate, WsTlsOptions } from './options.ts';
 import { commonSettings, noMask, PATHS } from './ws-settings.ts';
 
@@ -112,18 +112,14 @@ export class Dialler {
       over = true;
       events.connected(ws, socket);
     });
-    ws.on('error', (error) => fail(...lossOf(error, address), wasReached(error)));
+    ws.on('error', (error) => fail(...lossOf(error, address), mayBeTlsMismatch(error)));
     ws.on('close', () =>
       fail('LINK_LOST', `${address}: the connection was closed before it was established`, true),
     );
     ws.on('unexpected-response', (_request, response) => {
       const status = response.statusCode ?? 0;
       response.destroy();
-      fail(
-        'BAD_HANDSHAKE',
-        `${address} responded with HTTP status ${status}: check that the address is a Smalti node`,
-        false,
-      );
+      fail('BAD_HANDSHAKE', `${address} responded with HTTP status ${status}: ${CHECK_PEER_PORT}`, false);
       ws.terminate();
     });
     return () => {

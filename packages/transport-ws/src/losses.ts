@@ -1,5 +1,10 @@
 import type { Refusal } from '@smalti/core';
 
+/** A node has up to three ports, and only one of them accepts peers. */
+export const CHECK_PEER_PORT =
+  'check that the address is the peer port (--listen) of a Smalti node, not its HTTP or Redis port';
+const CHECK_PORT_AND_TLS = `${CHECK_PEER_PORT}, and that both use TLS or neither does`;
+
 const CODES: Readonly<Record<string, readonly [Refusal['code'], string]>> = {
   ECONNREFUSED: ['LINK_LOST', 'connection refused: check the address, and that the node is running'],
   ENOTFOUND: ['LINK_LOST', 'host not found: check the address'],
@@ -29,9 +34,14 @@ const UNREACHED: ReadonlySet<string> = new Set([
   'ENETUNREACH',
 ]);
 
-/** Returns true if the error occurred after the peer was reached. Such an error counts as a protocol mismatch. */
-export function wasReached(error: Error): boolean {
-  return !UNREACHED.has((error as NodeJS.ErrnoException).code ?? '');
+/** Returns true if the peer was reached, and the opposite TLS setting might therefore succeed. */
+export function mayBeTlsMismatch(error: Error): boolean {
+  return !UNREACHED.has((error as NodeJS.ErrnoException).code ?? '') && !isRedisReply(error);
+}
+
+/** Node.js attaches the bytes that its HTTP parser has rejected. */
+function isRedisReply(error: Error & { readonly rawPacket?: unknown }): boolean {
+  return /^-[A-Z]+ /.test(String(error.rawPacket));
 }
 
 /** Translates a socket error into the `code` and `detail` of a `Refusal`. */
@@ -39,19 +49,26 @@ export function lossOf(error: Error, address: string): [code: Refusal['code'], d
   const { code: name = '' } = error as NodeJS.ErrnoException;
   const known = CODES[name];
   if (known) return [known[0], `${address}: ${known[1]}`];
+  if (isRedisReply(error))
+    return ['BAD_HANDSHAKE', `${address} responded in the Redis protocol: ${CHECK_PEER_PORT}`];
   if (name.startsWith('WS_ERR_')) {
-    return [
-      'BAD_MESSAGE',
-      `${address}: invalid WebSocket data: ${error.message}: check that it is a Smalti node`,
-    ];
+    return ['BAD_MESSAGE', `${address}: invalid WebSocket data: ${error.message}: ${CHECK_PEER_PORT}`];
   }
+  // OpenSSL reports this for an answer that is not TLS at all, so no certificate is at fault.
+  if (/wrong version number|packet length too long/.test(error.message))
+    return [
+      'BAD_HANDSHAKE',
+      `${address}: TLS failed, because the port does not speak it: ${CHECK_PORT_AND_TLS}`,
+    ];
   if (/^(ERR_TLS|ERR_SSL|CERT_|DEPTH_|SELF_|UNABLE_|EPROTO)/.test(name)) {
     const advice = 'check that both use TLS, and that each trusts the certificate of the other';
     return ['BAD_HANDSHAKE', `${address}: TLS failed: ${error.message}: ${advice}`];
   }
   if (name.startsWith('HPE_') || /socket hang up|Sec-WebSocket|Upgrade/i.test(error.message)) {
-    const advice = 'check that the address is a Smalti node, and that both use TLS or neither does';
-    return ['BAD_HANDSHAKE', `${address}: the WebSocket handshake failed (${error.message}): ${advice}`];
+    return [
+      'BAD_HANDSHAKE',
+      `${address}: the WebSocket handshake failed (${error.message}): ${CHECK_PORT_AND_TLS}`,
+    ];
   }
   return ['LINK_LOST', `${address}: ${error.message}`];
 }

@@ -1,4 +1,4 @@
-import { createServer, type Socket } from 'node:net';
+import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { FIRST, SECOND } from '@smalti/config/certificates';
 import { describe, expect, onTestFinished, test } from 'vitest';
@@ -147,6 +147,22 @@ describe('a WebSocket transport', () => {
     follower.group.bonds.find(({ peer }) => peer.id === 'a')?.send('bulk', new Uint8Array(100_000));
     await until('bulk came', () => a.messages.length === 1);
     expect(follower.refusals).toEqual([]);
+  });
+
+  test.each([
+    ['HTTP/1.1 404 Not Found\r\n\r\n', { followTls: true }, 'HTTP status 404'],
+    ['-ERR unknown command\r\n', { followTls: true }, 'Redis protocol'],
+    ['-ERR unknown command\r\n', { tls: FIRST }, 'does not speak it'],
+  ])('points to the peer port if a port responds with %j', async (reply, options, cause) => {
+    const server = createServer((socket) =>
+      socket.on('error', () => {}).once('data', () => socket.end(reply)),
+    );
+    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+    onTestFinished(() => void server.close());
+    const node = await Node.start('a', options);
+    node.group.dial(`127.0.0.1:${(server.address() as AddressInfo).port}`);
+    await until('a refusal', () => node.refusals.length > 0);
+    expect(node.refusals[0]?.detail).toMatch(new RegExp(`${cause}.*peer port`));
   });
 
   test('reconnects to a node that enables or disables TLS at a restart', async () => {
