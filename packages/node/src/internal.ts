@@ -110,7 +110,7 @@ export * as checks from './settings/checks.ts';
 export { LOG_LEVELS, type LogLevel, oneOf } from './settings/checks.ts';
 export { readConfig } from './settings/config-file.ts';
 export { checkEnvironment, type Environment } from './settings/environment.ts';
-export { checked, type Flags, take } from './settings/flag-values.ts';
+export { checked, type Flags, readNamedFile, take } from './settings/flag-values.ts';
 export { type GroupKeys, readKeyFile } from './settings/key-file.ts';
 export { declaredMachine, openMachine } from './settings/machine-setting.ts';
 export { nodeSettings, settingOf } from './settings/node-settings.ts';
@@ -126,7 +126,12 @@ export type {
 export { CONFIG_MODULE, SettingsSource } from './settings/settings-source.ts';
 export { showCommand } from './settings/shell-quoting.ts';
 export { decodeText } from './settings/text-encoding.ts';
-export { findMistypedArgument, withoutSecrets } from './settings/typing-hints.ts';
+export {
+  doubtAboutDuration,
+  findMistypedArgument,
+  unseenIn,
+  withoutSecrets,
+} from './settings/typing-hints.ts';
 export { UsageError } from './settings/usage-error.ts';
 export { CommandTracer } from './telemetry/command-tracer.ts';
 export { openTelemetryOfProcess } from './telemetry/open-telemetry-api.ts';

@@ -1,5 +1,6 @@
 import {
   defaultTextOf,
+  doubtAboutDuration,
   type Flags,
   findMistypedArgument,
   SETTING_ROWS,
@@ -68,6 +69,12 @@ export function build(args: readonly string[], output: Output, run: Runs): Comma
     SETTING_ROWS.map(([key]) => key),
   ).action((options: Flags) => run.node(byFlag(options)));
 
+  const warn = (warning: string): void => output.error(`warning: ${warning}\n`);
+  program.hook('preAction', (_, command) => {
+    // A node logs its own warnings, which also cover its variables and its config file.
+    if (command !== node) for (const warning of durationWarnings(command)) warn(warning);
+  });
+
   const start = program
     .command('start')
     .description('Run a local cluster, with one process per node, until Ctrl-C.')
@@ -80,7 +87,7 @@ export function build(args: readonly string[], output: Output, run: Runs): Comma
   addBenchCommand(program, (options) => run.bench(byFlag(options)));
   addBackupCommands(program, (name, file, options) => run.backup(name, file, byFlag(options)));
   addCopyCommands(program, (direction, url, options) => run.copy(direction, url, byFlag(options)));
-  addTicketCommand(program, async (options) => output.out(`${await ticketOf(byFlag(options))}\n`));
+  addTicketCommand(program, async (options) => output.out(`${await ticketOf(byFlag(options), warn)}\n`));
   program
     .command('doctor <path>')
     .description(
@@ -94,6 +101,15 @@ export function build(args: readonly string[], output: Output, run: Runs): Comma
     .description('Print a completion script for bash, zsh or fish: source <(smalti completion bash)')
     .action((shell: string) => output.out(completionOf(program, shell)));
   return program;
+}
+
+function durationWarnings(command: Command): string[] {
+  return command.options
+    .filter(({ flags }) => /<(?:ms|duration)>$/.test(flags))
+    .flatMap(
+      (option) =>
+        doubtAboutDuration(`--${option.name()}`, command.getOptionValue(option.attributeName())) ?? [],
+    );
 }
 
 /** Adds the flags of these settings to a command. */

@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import {
   checked,
   checkGrants,
@@ -7,6 +6,7 @@ import {
   decodeText,
   type Flags,
   GRANTS,
+  readNamedFile,
   SETTINGS,
   signingKeyIn,
   signTicket,
@@ -45,7 +45,7 @@ export function addTicketCommand(program: Command, run: (flags: Flags) => Promis
 }
 
 /** Returns the ticket that the flags describe. @throws UsageError. */
-export function ticketOf(flags: Flags): Promise<string> {
+export function ticketOf(flags: Flags, warn: (warning: string) => void): Promise<string> {
   const given = Object.entries(flags).filter(([name]) => Object.hasOwn(GRANTS, name));
   if (flags.subject === undefined)
     throw new UsageError('--subject', undefined, 'is missing: name the holder, as in --subject ada');
@@ -69,20 +69,15 @@ export function ticketOf(flags: Flags): Promise<string> {
     expiresAt: Date.now() + take(flags, 'ttl', ticketTtl, DEFAULT_TICKET_TTL_MS),
   };
   const audience = take<string | undefined>(flags, 'ticket-audience', checks.text, undefined);
-  return signTicket(keyOf(take(flags, 'ticket-key-file', checks.path, null)), claims, audience);
+  return signTicket(keyOf(take(flags, 'ticket-key-file', checks.path, undefined), warn), claims, audience);
 }
 
-function keyOf(file: string | null): ReturnType<typeof signingKeyIn> {
-  if (file !== null) return checked('--ticket-key-file', file, () => signingKeyIn(textOf(file)));
+function keyOf(file: string | undefined, warn: (warning: string) => void): ReturnType<typeof signingKeyIn> {
+  const flag = '--ticket-key-file';
+  const parse = (where: string, text: string) =>
+    checked(where, file, () => signingKeyIn(text, (doubt) => warn(`${where}: ${doubt}`)));
+  if (file !== undefined) return parse(flag, decodeText(readNamedFile(flag, file, 'check the path')));
   const text = process.env[KEY_VARIABLE];
-  if (text) return checked(KEY_VARIABLE, undefined, () => signingKeyIn(text));
-  throw new UsageError('--ticket-key-file', undefined, `is missing: give the file, or set ${KEY_VARIABLE}`);
-}
-
-function textOf(file: string): string {
-  try {
-    return decodeText(readFileSync(file));
-  } catch (error) {
-    throw new RangeError(`cannot be read (${(error as NodeJS.ErrnoException).code})`);
-  }
+  if (text) return parse(KEY_VARIABLE, text);
+  throw new UsageError(flag, undefined, `is missing: give the file, or set ${KEY_VARIABLE}`);
 }

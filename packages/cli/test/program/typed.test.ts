@@ -163,3 +163,17 @@ describe('a command-line argument', () => {
     expect(token).toBe('secret');
   });
 });
+
+describe('the command line', () => {
+  it.each([
+    ['30', ['warning: --timeout 30 means 30 milliseconds: write 30s for seconds, or 30ms to confirm it\n']],
+    ['30s', []],
+    ['30000', []],
+  ])('runs with --timeout %s, and warns if seconds were meant', async (value, expected) => {
+    const lines: string[] = [];
+    const output = { out: () => {}, error: (line: string) => void lines.push(line) };
+    const actions: Partial<Actions> = { admin: async () => 0 };
+    expect(await runProgram(['status', '--timeout', value], actions as Actions, output)).toBe(0);
+    expect(lines).toEqual(expected);
+  });
+});

@@ -6,6 +6,17 @@ export interface Address {
   readonly port: number;
 }
 
+/** The common causes of an invalid address. The first match applies. */
+const ADDRESS_SLIPS: readonly (readonly [RegExp, string])[] = [
+  [/,/, 'give one address, without a comma'],
+  [/^[\w.-]+=/, 'leave out the name and the = before the address'],
+  [/^\*?:\d+$/, 'the host is missing: 0.0.0.0 listens on all interfaces'],
+  [/^(?:[\w.-]+|\[.*\]):?$/, 'the port is missing'],
+  [/^[\da-f]*:[\da-f]*:[\da-f:.]*$/i, 'put an IPv6 address in brackets, as in [::1]:9001'],
+  [/\s:|:\s/, 'write it without spaces'],
+  [/:\d+[/?]/, 'nothing may follow the port'],
+];
+
 /**
  * Splits `host:port`, or `[host]:port` for an IPv6 address. Port 0 means any free port.
  * @throws RangeError saying what is wrong.
@@ -15,7 +26,9 @@ export function splitAddress(text: string): Address {
   const host = match?.[1] ?? match?.[2];
   const port = Number(match?.[3]);
   if (host === undefined || port > 65_535) {
-    throw new RangeError('must be HOST:PORT, such as 127.0.0.1:9001, with a port of at most 65535');
+    const rule = 'must be HOST:PORT, such as 127.0.0.1:9001, with a port of at most 65535';
+    const slip = ADDRESS_SLIPS.find(([form]) => form.test(text));
+    throw new RangeError(slip === undefined ? rule : `${rule}; ${slip[1]}`);
   }
   return { host, port };
 }

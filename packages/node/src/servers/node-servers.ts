@@ -9,6 +9,7 @@ import { checked } from '../settings/flag-values.ts';
 import { requireTicketClaims } from '../settings/node-settings.ts';
 import { passwordsOf } from '../settings/passwords.ts';
 import { type SettingsOrigin, settingName } from '../settings/schema.ts';
+import { doubtsAboutSecrets } from '../settings/secret-lines.ts';
 import type { AllSettings } from '../settings/settings.ts';
 import { decodeText } from '../settings/text-encoding.ts';
 import { UsageError } from '../settings/usage-error.ts';
@@ -21,7 +22,11 @@ import { ReloadedFiles } from './reloaded-files.ts';
 const NOTHING = Buffer.alloc(0);
 
 /** The settings of the protocol servers, and those of an identity provider, which no protocol server reads. */
-type ServerSettings = ServedSettings & Pick<AllSettings, 'ticketJwksUrl' | 'ticketIssuer' | 'ticketClientId'>;
+type ServerSettings = ServedSettings &
+  Pick<AllSettings, 'ticketJwksUrl' | 'ticketIssuer' | 'ticketClientId'> & {
+    /** The parser's warnings. They are logged here, because every entry point opens the servers. */
+    readonly warnings?: readonly string[] | undefined;
+  };
 
 /** The servers of a node, and their access control. A protocol's code is loaded only if that protocol is served. */
 export class NodeServers {
@@ -97,7 +102,8 @@ export class NodeServers {
     logger: Logger,
     load: LoadProtocols,
   ): Promise<void> {
-    const access = await accessOf(settings, this.#files);
+    for (const warning of settings.warnings ?? []) logger.warn(warning);
+    const access = await accessOf(settings, this.#files, logger);
     if (settings.ticketJwksUrl !== undefined) {
       // `KvNode.start` also takes settings that a program has built itself, which no parser has checked.
       requireTicketClaims(settings, settingName(settings, 'ticketJwksUrl'));
@@ -146,13 +152,15 @@ function missingProtocols(): never {
   );
 }
 
-async function accessOf(settings: ServedSettings, files: ReloadedFiles): Promise<Access> {
+async function accessOf(settings: ServedSettings, files: ReloadedFiles, logger: Logger): Promise<Access> {
   const { passwords = [], passwordFile: file = null, protectedMode = false } = settings;
   const access = new Access(passwords, protectedMode);
   if (file !== null) {
     const flag = settingName(settings, 'passwordFile');
     await files.add([{ flag, file }], ([bytes = NOTHING]) => {
       access.accept(passwordsOf(file, bytes, flag));
+      for (const doubt of doubtsAboutSecrets(decodeText(bytes), 'password'))
+        logger.warn(`${flag}: ${doubt}`, { file });
     });
   }
   return access;
@@ -177,12 +185,17 @@ async function ticketValidatorOf(
   if (file !== undefined) {
     const flag = settingName(settings, 'ticketKeyFile');
     await files.add([{ flag, file }], ([bytes = NOTHING]) => {
-      checked(flag, file, () => validator.accept(decodeText(bytes)));
+      checked(flag, file, () =>
+        validator.accept(decodeText(bytes), (doubt) => logger.warn(`${flag}: ${doubt}`, { file })),
+      );
     });
     return validator;
   }
   if (ticketKey === undefined) return keySet === undefined ? null : validator;
-  return checked(settingName(settings, 'ticketKey'), undefined, () => validator.accept(ticketKey));
+  const where = settingName(settings, 'ticketKey');
+  return checked(where, undefined, () =>
+    validator.accept(ticketKey, (doubt) => logger.warn(`${where}: ${doubt}`)),
+  );
 }
 
 /**

@@ -1,5 +1,6 @@
 import { readFile, stat } from 'node:fs/promises';
 import type { Logger } from '@smalti/core';
+import { whyUnreadable } from '../settings/flag-values.ts';
 import { UsageError } from '../settings/usage-error.ts';
 
 /** How often the files are polled. */
@@ -108,8 +109,7 @@ async function readAll(files: readonly NamedFile[]): Promise<readonly Buffer[]> 
         return await readFile(file);
       } catch (error) {
         if (error instanceof UsageError) throw error;
-        const reason = (error as NodeJS.ErrnoException).code ?? String(error);
-        throw new Unreadable(flag, file, `cannot be read (${reason}); check the path and its permissions`);
+        throw new Unreadable(flag, file, whyUnreadable(error, 'check the path and its permissions'));
       }
     }),
   );

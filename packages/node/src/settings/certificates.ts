@@ -3,6 +3,7 @@ import { createSecureContext } from 'node:tls';
 import type { Certificate } from '../network/node-tls.ts';
 import * as checks from './checks.ts';
 import { type Flags, readNamedFile, take } from './flag-values.ts';
+import { describePem } from './pem-hints.ts';
 import { type SettingsOrigin, settingName } from './schema.ts';
 import type { TlsFiles } from './settings.ts';
 import type { SettingsSource } from './settings-source.ts';
@@ -46,7 +47,7 @@ export function certificateOf(
   try {
     known = createPrivateKey(secret);
   } catch (error) {
-    const rule = `contains no unencrypted PEM private key (${reasonOf(error)})`;
+    const rule = `contains no unencrypted PEM private key (${reasonOf(error)}): ${describePem(secret)}`;
     throw new UsageError(settingName(origin, 'tlsKeyFile'), keyFile, rule);
   }
   if (!first.checkPrivateKey(known)) {
@@ -80,7 +81,7 @@ function firstOf(flag: string, file: string, pem: string): X509Certificate {
   try {
     return new X509Certificate(pem);
   } catch (error) {
-    throw new UsageError(flag, file, `contains no PEM certificate (${reasonOf(error)})`);
+    throw new UsageError(flag, file, `contains no PEM certificate (${reasonOf(error)}): ${describePem(pem)}`);
   }
 }
 

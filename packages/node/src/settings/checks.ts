@@ -89,11 +89,35 @@ export const texts: Check<readonly string[]> = (value) => {
   throw new RangeError('must be a string or an array of strings');
 };
 
+/** Returns the trimmed items of a comma-separated list. */
+function splitList(list: string): string[] {
+  const items = list.split(',').map((item) => item.trim());
+  if (items.length > 1 && items.includes(''))
+    throw new RangeError('has an empty item: remove the extra comma');
+  return items;
+}
+
+/** Names the cause if an item of a list is refused because the list has another syntax. */
+function listItem<T>(item: unknown, check: Check<T>): T {
+  try {
+    return check(item);
+  } catch (error) {
+    if (typeof item !== 'string') throw error;
+    if (/^\[\s*["']/.test(item))
+      throw new RangeError('must be a list with commas, without brackets or quotation marks');
+    if (/^[^#]*\w[\s;]+[\w[]/.test(item))
+      throw new RangeError('must separate its items with commas, not with spaces or semicolons');
+    throw error;
+  }
+}
+
 /** Accepts the names of a Sentinel master, as a list or separated by commas. */
 export const sentinelNames: Check<readonly string[]> = (value) => {
-  const names = texts(value).flatMap((each) => each.split(',').map((name) => name.trim()));
+  const names = texts(value).flatMap((each) => splitList(each));
   if (names.length > 0 && names.every((name) => /^[!-~]{1,256}$/.test(name))) return [...new Set(names)];
-  throw new RangeError('must list names of up to 256 ASCII characters without spaces, such as mymaster');
+  throw new RangeError(
+    'must list names of up to 256 ASCII characters without spaces, such as mymaster, separated by commas',
+  );
 };
 
 /**
@@ -102,16 +126,18 @@ export const sentinelNames: Check<readonly string[]> = (value) => {
  */
 export const origins: Check<readonly string[]> = (value) =>
   texts(value)
-    .flatMap((each) => each.split(','))
-    .map((each) => {
-      const url = URL.parse(each.trim());
-      const origin = `${url?.protocol}//${url?.host}`;
-      const isOrigin = url?.href.replace(/\/$/, '') === origin && url.protocol !== 'file:';
-      if (isOrigin && /^[^*]+$/.test(url.host)) return origin.toLowerCase();
-      throw new RangeError(
-        'must list origins with a scheme and a host, and without a path or wildcard, such as https://app.example.com or capacitor://localhost',
-      );
-    });
+    .flatMap((each) => splitList(each))
+    .map((each) => listItem(each, pageOrigin));
+
+const pageOrigin: Check<string> = (value) => {
+  const url = URL.parse(String(value));
+  const origin = `${url?.protocol}//${url?.host}`;
+  const isOrigin = url?.href.replace(/\/$/, '') === origin && url.protocol !== 'file:';
+  if (isOrigin && /^[^*]+$/.test(url.host)) return origin.toLowerCase();
+  throw new RangeError(
+    'must list origins with a scheme and a host, and without a path or wildcard, such as https://app.example.com or capacitor://localhost',
+  );
+};
 
 /** Accepts the URL of a JWK set. Without TLS, anyone on the network path could replace the keys. */
 export const keySetUrl: Check<string> = (value) => {
@@ -132,28 +158,37 @@ export function withMethod(method: string, expected: string): Check<unknown> {
   };
 }
 
-/** Accepts a text for which `convert` does not throw. */
-function identifier<T>(convert: (given: string) => T, rule: string): Check<T> {
+/** Accepts a text for which `convert` does not throw. @param foreign matches a character that `rule` forbids. */
+function identifier<T>(convert: (given: string) => T, rule: string, foreign: RegExp): Check<T> {
   return (value) => {
     try {
       return convert(text(value));
     } catch {
-      throw new RangeError(rule);
+      if (typeof value !== 'string') throw new RangeError(`${rule}, as a string`);
+      const odd = foreign.exec(value)?.[0];
+      const cause = odd === undefined ? `has ${value.length} characters` : `contains ${JSON.stringify(odd)}`;
+      throw new RangeError(
+        `${rule}, but ${cause}${/[A-F]/.test(odd ?? '') ? ': write it in lower case' : ''}`,
+      );
     }
   };
 }
 
 const NAME_RULE = 'must be 1 to 64 characters of A-Z a-z 0-9 . _ -';
-const peerName: Check<string> = identifier(toPeerId, NAME_RULE);
+const NOT_IN_NAME = /[^\w.-]/u;
+const NOT_HEX = /[^\da-f]/u;
+const peerName: Check<string> = identifier(toPeerId, NAME_RULE, NOT_IN_NAME);
 export const peerId: Check<string> = (value) => peerName(text(value));
-export const networkId: Check<string> = identifier(toNetworkId, NAME_RULE);
+export const networkId: Check<string> = identifier(toNetworkId, NAME_RULE, NOT_IN_NAME);
 export const groupId: Check<GroupId> = identifier(
   toGroupId,
   'must be 64 hex digits, like "group" in /status',
+  NOT_HEX,
 );
 export const clusterId: Check<string> = identifier(
   toClusterId,
   'must be 32 hex digits, like "cluster" in /status',
+  NOT_HEX,
 );
 
 /** Accepts one of `words`, in any case. */
@@ -214,7 +249,7 @@ function withoutScheme(given: string, schemes: Schemes): string {
   // A dashboard URL may end in a fragment, and a Redis URL may end in `/0`, the default database.
   const host = rest.replace(/\/0?(#.*)?$/, '');
   if (host.includes('/')) throw new RangeError('must not have a path');
-  return /:\d+$/.test(host) ? host : `${host}:${schemes[scheme]}`;
+  return /:\d+$/.test(host) || schemes[scheme] === null ? host : `${host}:${schemes[scheme]}`;
 }
 
 /** Rejects port 0, which nobody can connect to. */
@@ -230,9 +265,11 @@ function dialable(check: Check<string>): Check<string> {
 /** Accepts an array of addresses, or a comma-separated list. */
 function listOf(check: Check<string>): Check<readonly string[]> {
   return (value) => {
-    const places = Array.isArray(value) ? value : typeof value === 'string' ? value.split(',') : [value];
+    const places = Array.isArray(value) ? value : typeof value === 'string' ? splitList(value) : [value];
     if (places.length === 0) throw new RangeError('must list at least one HOST:PORT');
-    return [...new Set(places.map((place) => check(typeof place === 'string' ? place.trim() : place)))];
+    return [
+      ...new Set(places.map((place) => listItem(typeof place === 'string' ? place.trim() : place, check))),
+    ];
   };
 }
 
@@ -270,7 +307,7 @@ export const peers: Check<Readonly<Record<string, string>>> = (value) => {
   for (const [id, place] of pairs) {
     const name = rule(() => peerName(id), `the id ${JSON.stringify(id)}`);
     if (places.has(name)) throw new RangeError(`lists ${name} twice`);
-    const where = rule(() => dialAddress(place), `the address of ${name}`);
+    const where = listItem(place, () => rule(() => dialAddress(place), `the address of ${name}`));
     const other = [...places].find(([, taken]) => taken === where);
     if (other !== undefined) throw new RangeError(`gives ${other[0]} and ${name} the same address, ${where}`);
     places.set(name, where);
@@ -283,7 +320,9 @@ export function wholeNumber(min: number, max: number): Check<number> {
   return (value) => {
     const number = typeof value === 'string' && /^\d{1,15}$/.test(value) ? Number(value) : value;
     if (typeof number !== 'number' || !Number.isInteger(number) || number < min || number > max) {
-      throw new RangeError(`must be a whole number from ${min} to ${max}`);
+      throw new RangeError(
+        `must be a whole number from ${min} to ${max}${/\d/.test(String(value)) && /[^\d-]/.test(String(value)) ? ', written with digits only' : ''}`,
+      );
     }
     return number;
   };
@@ -333,10 +372,24 @@ function quantity(
   return (value) => {
     const given = typeof value === 'string' || typeof value === 'number' ? String(value).toLowerCase() : '?';
     const amount = /^\d+$/.test(given) ? Number(given) * bareUnit : Math.round(parse(given));
-    if (!(amount >= min && amount <= max)) throw new RangeError(rule);
+    if (!(amount >= min && amount <= max)) {
+      const slip = Number.isNaN(amount) ? QUANTITY_SLIPS.find(([form]) => form.test(given)) : undefined;
+      throw new RangeError(slip === undefined ? rule : `${rule}; ${slip[1]}`);
+    }
     return amount;
   };
 }
+
+/** The ways to write a size or a duration that seem to meet its rule. The first match applies. */
+const QUANTITY_SLIPS: readonly (readonly [RegExp, string])[] = [
+  [/\d[,_']\d/, 'write it without a comma or another separator, and a fraction with a point'],
+  [/^[^#]*(?:\w,?\s+\d|\d\s{2,}\w)/, 'write it without spaces'],
+  [/^\d+\.\d+$/, 'a fraction needs a unit'],
+  [/^\.\d/, 'a fraction needs a digit before its point'],
+  [/\de\+?\d/, 'write it without an exponent'],
+  [/^\d.*[a-z]\d+$/, 'its last number lacks a unit'],
+  [/^[\d.]+ ?[a-z]+$/, 'its unit is none of these'],
+];
 
 /** Formats an amount in the largest unit that divides it. */
 function inUnits(amount: number, units: Readonly<Record<string, number>>): string {
@@ -372,7 +425,7 @@ export const discoveryTarget: Check<string> = (value) => {
 };
 
 function splitPeers(value: string): [string, string][] {
-  return value.split(',').map((part) => {
+  return splitList(value).map((part) => {
     const at = part.indexOf('=');
     if (at < 0) {
       throw new RangeError(

@@ -12,6 +12,8 @@ const PASSWORD_WORDS = /^SMALTI.*(PASS|PWD|_PW$|_AUTH$)/;
 /** A variable name within this edit distance of a known name is reported as a misspelling. */
 const MAX_TYPOS = 2;
 const PREFIX = 'SMALTI';
+/** Applications keep their own options in these variables. */
+const APPLICATION_VARIABLES = ['SMALTI_KEY', 'SMALTI_URL', 'SMALTI_URLS', 'SMALTI_TICKET'];
 
 /**
  * Finds empty and misspelled `SMALTI_*` variables, and returns a warning for each. Variables that resemble no setting belong to other
@@ -26,8 +28,13 @@ export function checkEnvironment(environment: Environment, hasPassword: boolean)
     const isKnown = VARIABLES.includes(name.toUpperCase()) && environment[name.toUpperCase()] === value;
     if (value === undefined || (isKnown && value !== '')) continue;
     const meant = isKnown ? name.toUpperCase() : intendedVariable(name.toUpperCase());
+    if (meant === undefined) {
+      const advice = adviceByWords(name.toUpperCase(), value);
+      if (advice !== undefined) warnings.push(`${name} is not a known variable (${advice}) and is ignored`);
+      continue;
+    }
     // An empty admin token needs no warning: it disables the admin API, whose error responses explain why.
-    if (meant === undefined || (isKnown && meant === SETTINGS.adminToken.variable)) continue;
+    if (isKnown && meant === SETTINGS.adminToken.variable) continue;
     const problem = isKnown ? 'is empty' : `is not a known variable (did you mean ${meant}?)`;
     if (!hasPassword && PASSWORD_VARIABLES.includes(meant)) {
       const rule = `${problem}, so the node would have no password; correct it, or unset it to run without one`;
@@ -47,6 +54,53 @@ function intendedVariable(name: string): string | undefined {
   return name === 'SMALTI_ADMIN_TOKEN'
     ? SETTINGS.adminToken.variable
     : VARIABLES.find((known) => known === `${name}_FILE` && known.includes('TLS'));
+}
+
+/**
+ * Returns advice for a variable that has the words of a setting's flag or option, with some added or left out. `SMALTI_ARCHIVE_URL`,
+ * `SMALTI_NODE_ID` and `SMALTI_JWKS_URL` are examples.
+ */
+function adviceByWords(name: string, value: string): string | undefined {
+  // An injected variable that ends in a plain _PORT holds a URL.
+  const isTypedPort = /(?<!_SERVICE|_TCP|_UDP|_SCTP)_PORT$/.test(name) && /^\d+$/.test(value);
+  if (!/^SMALTI[_.-]/.test(name) || APPLICATION_VARIABLES.includes(name)) return undefined;
+  if (INJECTED.test(name) && !isTypedPort) return undefined;
+  const given = wordsOf(name).slice(1);
+  const matches = knownNames().flatMap(([known, advice]) => {
+    const words = wordsOf(known);
+    const shared = words.filter((word) => given.includes(word)).length;
+    if (shared === 0 || shared < Math.min(words.length, given.length)) return [];
+    // The first word counts extra: SMALTI_CLUSTER_ID means the cluster, and not the id.
+    return [{ advice, score: 2 * shared + Number(words[0] === given[0]), length: words.length }];
+  });
+  return matches.sort((a, b) => b.score - a.score || a.length - b.length)[0]?.advice;
+}
+
+/** Returns every name of every setting of `smalti node`, with the way to set it. */
+function knownNames(): (readonly [name: string, advice: string])[] {
+  return SETTING_ROWS.flatMap(([, setting]): (readonly [string, string])[] => {
+    const { option = [], fileKey, type } = setting;
+    const variable = variableOf(setting);
+    if (variable !== undefined)
+      return [variable.slice(PREFIX.length), option]
+        .flat()
+        .map((name) => [name, `did you mean ${variable}?`]);
+    if (fileKey === undefined) return [];
+    return [fileKey, ...Object.keys(type.fields ?? {})].map((name) => [
+      name,
+      `set "${fileKey}" in the configuration file`,
+    ]);
+  });
+}
+
+/** Splits `MAX_VOTERS` or `maxVoters` into upper-case words, without the S of a plural. */
+function wordsOf(name: string): string[] {
+  const words =
+    name
+      .replaceAll(/(?<=[a-z])(?=[A-Z])/g, '_')
+      .toUpperCase()
+      .match(/[A-Z]+/g) ?? [];
+  return words.map((word) => word.replace(/S$/, ''));
 }
 
 /**

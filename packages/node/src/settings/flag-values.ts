@@ -29,7 +29,19 @@ export function readNamedFile(flag: string, file: string, advice: string): Uint8
   try {
     return readFileSync(file);
   } catch (error) {
-    const { code, message } = error as NodeJS.ErrnoException;
-    throw new UsageError(flag, file, `cannot be read (${code ?? message}); ${advice}`);
+    throw new UsageError(flag, file, whyUnreadable(error, advice));
   }
+}
+
+export const IS_DIRECTORY =
+  'it is a directory, which Docker creates if the source of a mounted file is missing';
+
+/** Describes a failure to read a file. @param advice applies unless the error has a more specific cause. */
+export function whyUnreadable(error: unknown, advice: string): string {
+  const { code, message } = error as NodeJS.ErrnoException;
+  const causes: Readonly<Record<string, string>> = {
+    EISDIR: IS_DIRECTORY,
+    EACCES: `user ${process.getuid?.() ?? 'of this process'} lacks the permission: check the owner and the mode of the file and of its directories`,
+  };
+  return `cannot be read (${code ?? message}); ${causes[code ?? ''] ?? advice}`;
 }

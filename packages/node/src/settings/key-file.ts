@@ -1,5 +1,12 @@
 import { readFileSync, type Stats, statSync } from 'node:fs';
-import { GENERATE_SECRET, secretLines, withUnescaped } from './secret-lines.ts';
+import { IS_DIRECTORY, whyUnreadable } from './flag-values.ts';
+import {
+  doubtsAboutSecrets,
+  GENERATE_SECRET,
+  secretLines,
+  withUnescaped,
+  wrappingIn,
+} from './secret-lines.ts';
 import { encodingOf, type TextEncoding } from './text-encoding.ts';
 import { UsageError } from './usage-error.ts';
 
@@ -31,14 +38,18 @@ export function readKeyFile(file: string): GroupKeys {
   let exposed: boolean;
   try {
     const stat = statSync(file);
-    if (!stat.isFile()) throw new UsageError('--key-file', file, 'is not a file');
+    if (!stat.isFile())
+      throw new UsageError(
+        '--key-file',
+        file,
+        `is not a file: ${stat.isDirectory() ? IS_DIRECTORY : 'it is a pipe or a device'}`,
+      );
     if (stat.size > MAX_FILE_BYTES) throw new UsageError('--key-file', file, 'is larger than 64 KiB');
     exposed = isExposed(stat);
     content = readFileSync(file, 'latin1');
   } catch (error) {
     if (error instanceof UsageError) throw error;
-    const reason = (error as NodeJS.ErrnoException).code ?? String(error);
-    throw new UsageError('--key-file', file, `cannot be read (${reason}); ${GENERATE_SECRET}`);
+    throw new UsageError('--key-file', file, whyUnreadable(error, GENERATE_SECRET));
   }
   // Never re-encode the bytes, because a group may have been bootstrapped with them.
   const bytes = Buffer.from(content, 'latin1');
@@ -48,17 +59,21 @@ export function readKeyFile(file: string): GroupKeys {
   if (texts.length === 0)
     throw new UsageError('--key-file', file, 'contains no key: expected a line of 16 bytes or more');
   if (texts.length > MAX_KEYS)
-    throw new UsageError('--key-file', file, `contains more than ${MAX_KEYS} keys`);
+    throw new UsageError('--key-file', file, `contains more than ${MAX_KEYS} keys: each line counts as one`);
   for (const text of texts) {
     if (text.length < MIN_KEY_BYTES || text.length > MAX_KEY_BYTES) {
       if (encoding !== 'utf-8') throw new UsageError('--key-file', file, `is ${NAMES[encoding]}: ${SAVE}`);
       const rule = `must have ${MIN_KEY_BYTES} to ${MAX_KEY_BYTES} bytes, but has ${text.length}`;
-      throw new UsageError('--key-file', file, `the key on line ${lines.indexOf(text) + 1} ${rule}`);
+      throw new UsageError(
+        '--key-file',
+        file,
+        wrappingIn(lines) ?? `the key on line ${lines.indexOf(text) + 1} ${rule}`,
+      );
     }
   }
   if (new Set(texts).size < texts.length)
     throw new UsageError('--key-file', file, 'contains a duplicate key');
-  const doubt = doubtOf(texts, encoding);
+  const doubt = doubtOf(texts, encoding) ?? misreadLines(content);
   const keys = withUnescaped(texts).slice(0, MAX_KEYS).map(latin1Bytes);
   return { keys, comments: comments.map(latin1Bytes), exposed, doubt };
 }
@@ -84,12 +99,24 @@ export function keysIn(key: string | Uint8Array): GroupKeys {
   const lines = isKeyFile ? withUnescaped(secrets).map(latin1Bytes) : [];
   // The unsplit value is also accepted as a key, because existing groups were bootstrapped with it.
   const keys = lines.some((line) => Buffer.compare(line, whole) === 0) ? lines : [...lines, whole];
-  const doubt = isKeyFile ? commentAsKey(secrets) : null;
+  const doubt = isKeyFile ? (commentAsKey(secrets) ?? misreadLines(text)) : unsplitLines(text);
   return { keys: keys.slice(0, MAX_KEYS), comments: comments.map(latin1Bytes), exposed: false, doubt };
 }
 
 function latin1Bytes(line: string): Uint8Array {
   return Buffer.from(line, 'latin1');
+}
+
+function misreadLines(text: string): string | null {
+  const doubts = doubtsAboutSecrets(text, 'key');
+  if (doubts.length === 0) return null;
+  return `the group key: ${doubts.join('; ')}. To change the key of an existing group, rotate it as docs/operating/security.md describes`;
+}
+
+/** Binary keys and PEM keys are meant to be used whole. */
+function unsplitLines(text: string): string | null {
+  if (!/^[\t\r\n -~]*$/.test(text) || !text.trim().includes('\n') || text.includes('-----BEGIN')) return null;
+  return `all lines of the group key together are used as one key, because one has fewer than ${MIN_KEY_BYTES} bytes, or there are more than ${MAX_KEYS}`;
 }
 
 function commentAsKey(keys: readonly string[]): string | null {

@@ -16,6 +16,7 @@ import {
   type SettingValues,
   settingName,
 } from './schema.ts';
+import { settingWarnings } from './setting-warnings.ts';
 import type { AllSettings, MemberSettings, ProcessSettings } from './settings.ts';
 import { SettingsSource } from './settings-source.ts';
 import { UsageError } from './usage-error.ts';
@@ -104,7 +105,8 @@ export function commonSettings(source: SettingsSource) {
   checkDiscovery(source);
   checkArchive(source);
   checkTickets(source);
-  return settings;
+  const warnings = settingWarnings(source, settings.adminToken);
+  return { ...settings, ...(warnings.length === 0 ? {} : { warnings }) };
 }
 
 /** The rows that `commonSettings` passes on under their own key. */

@@ -29,6 +29,27 @@ export function unreplacedIn(path: string): string | null {
   return null;
 }
 
+/** Like `unseenIn`, and also detects the syntax that a shell interprets, but that an env file or a manifest passes on. */
+export function slipIn(value: string): string | null {
+  if (/\s#/.test(value)) return 'it includes a comment: put the comment on a line of its own';
+  if (/\$\{\w+\}|\$\([A-Z_]+\)|^\$[A-Z_]+$|^%[A-Z_]+%$/.test(value))
+    return 'variables in it are not expanded';
+  return unseenIn(value);
+}
+
+/**
+ * Returns a warning if a duration is a bare number, which means milliseconds, but was evidently meant as seconds; otherwise null. Such a
+ * number is tiny, or is round only as seconds, like 300 and 3600.
+ */
+export function doubtAboutDuration(where: string, value: unknown, defaultMs = 0): string | null {
+  if (!/^[1-9]\d*$/.test(String(value))) return null;
+  const count = Number(value);
+  const isTiny = count < 100 || (count < 1_000 && count * 100 <= defaultMs);
+  const isWholeMinutes = count % 60 === 0 && count % 500 !== 0;
+  if (!isTiny && !isWholeMinutes) return null;
+  return `${where} ${count} means ${count} milliseconds: write ${count}s for seconds, or ${count}ms to confirm it`;
+}
+
 /** Returns the first argument with a hard-to-see mistake, with possible secrets redacted; null if there is none. */
 export function findMistypedArgument(
   args: readonly string[],

@@ -3,7 +3,7 @@ import type { TicketClaims, TicketGrants, TicketValidator } from '@smalti/core';
 import { VERSION } from '../service/version.ts';
 import type { RemoteKeySet } from './remote-key-set.ts';
 import { denied, ticketExpired } from './ticket.ts';
-import { isPublicKeyAlgorithm, type TicketKey, verificationKeysIn } from './ticket-keys.ts';
+import { isPublicKeyAlgorithm, type TicketKey, verificationKeysIn, type WarnOfDoubt } from './ticket-keys.ts';
 
 /** The claim that holds the grants. A token that was signed for another purpose lacks it, and is denied. */
 export const GRANTS_CLAIM = 'smalti';
@@ -46,8 +46,8 @@ export class JwtValidator implements TicketValidator {
   }
 
   /** Replaces the verification keys. @throws RangeError that states the violated rule. */
-  accept(texts: string | readonly string[]): this {
-    this.#keys = verificationKeysIn(texts);
+  accept(texts: string | readonly string[], warn?: WarnOfDoubt): this {
+    this.#keys = verificationKeysIn(texts, warn);
     return this;
   }
 

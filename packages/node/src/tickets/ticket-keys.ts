@@ -6,7 +6,8 @@ import {
   type JsonWebKey,
   type KeyObject,
 } from 'node:crypto';
-import { secretLines } from '../settings/secret-lines.ts';
+import { describePem } from '../settings/pem-hints.ts';
+import { doubtsAboutSecrets, secretLines, wrappingIn } from '../settings/secret-lines.ts';
 import { describeNonSecret } from './mistaken-secrets.ts';
 
 /** RFC 7518 requires a secret to be at least as long as the output of SHA-256. */
@@ -18,6 +19,9 @@ const PEM_BLOCK = /-----BEGIN ([A-Z ]+)-----([^-]*)-----END [A-Z ]+-----/g;
 
 type Algorithms = readonly [string, ...string[]];
 type Half = 'public' | 'private';
+
+/** Receives the description of a part of a text that is ignored, or probably misread. The description never shows a key. */
+export type WarnOfDoubt = (doubt: string) => void;
 
 /** The algorithms of each type of key or elliptic curve. The first algorithm in each list is used for signing. */
 const PUBLIC_KEY_ALGORITHMS: Readonly<Record<string, Algorithms>> = {
@@ -46,18 +50,29 @@ export function isPublicKeyAlgorithm(algorithm: string): boolean {
 }
 
 /** @throws RangeError that states the violated rule. The message never shows a key. */
-export function verificationKeysIn(texts: string | readonly string[]): readonly TicketKey[] {
-  const keys = [texts].flat().flatMap((text) => keysIn(text, 'public'));
-  if (keys.length === 0) throw new RangeError('contains no key');
+export function verificationKeysIn(
+  texts: string | readonly string[],
+  warn?: WarnOfDoubt,
+): readonly TicketKey[] {
+  const keys = [texts].flat().flatMap((text) => keysIn(text, 'public', warn));
+  if (keys.length === 0) throw noKey([texts].flat().join('\n'));
   if (keys.length > MAX_KEYS) throw new RangeError(`contains more than ${MAX_KEYS} keys`);
   return keys;
 }
 
 /** Returns the first key in `text`. That key must be a shared secret or a private key. @throws RangeError that states the violated rule. */
-export function signingKeyIn(text: string): TicketKey {
-  const [key] = keysIn(text, 'private');
-  if (key === undefined) throw new RangeError('contains no key');
+export function signingKeyIn(text: string, warn?: WarnOfDoubt): TicketKey {
+  const [key] = keysIn(text, 'private', warn);
+  if (key === undefined) throw noKey(text);
   return key;
+}
+
+function noKey(text: string): RangeError {
+  if (!text.includes('-----BEGIN')) return new RangeError('contains no key');
+  const isComment = !/^[^#\n]*-----BEGIN/m.test(text);
+  return new RangeError(
+    `contains no key: ${isComment ? 'a BEGIN line in a comment makes it count as PEM' : describePem(text)}`,
+  );
 }
 
 /** Returns the usable keys among the members of a published JWK set. A secret or a private key that was published proves nothing. */
@@ -66,13 +81,25 @@ export function publishedKeysIn(members: readonly unknown[]): readonly TicketKey
   return readKeySet(members.filter(isPublic), 'public').keys;
 }
 
-function keysIn(text: string, half: Half): TicketKey[] {
-  if (text.includes('-----BEGIN')) return pemKeysIn(text, half);
-  return /^\s*\{|"kty"/.test(text) ? jsonKeysIn(text, half) : secretsIn(text);
+function keysIn(text: string, half: Half, warn?: WarnOfDoubt): TicketKey[] {
+  if (text.includes('-----BEGIN')) return pemKeysIn(text, half, warn);
+  return /^\s*\{|"kty"/.test(text) ? jsonKeysIn(text, half, warn) : secretsIn(text, warn);
 }
 
-function pemKeysIn(text: string, half: Half): TicketKey[] {
-  const blocks = [...text.replaceAll(/^[ \t]*#.*/gm, '').matchAll(PEM_BLOCK)];
+function pemKeysIn(text: string, half: Half, warn?: WarnOfDoubt): TicketKey[] {
+  const content = text.replaceAll(/^[ \t]*#.*/gm, '');
+  const blocks = [...content.matchAll(PEM_BLOCK)];
+  // Other text never becomes a secret, because tools write public facts, such as a certificate's subject, around the blocks.
+  const outside = content
+    .replaceAll(PEM_BLOCK, (block) => block.replaceAll(/[^\n]/g, ''))
+    .replaceAll(/\\[nr]/g, '');
+  const line = outside.split('\n').findIndex((each) => /\w/.test(each)) + 1;
+  if (line > 0) {
+    const cause = outside.includes('-----')
+      ? describePem(outside)
+      : 'secrets and JWKs cannot be mixed with PEM; a JWK set can hold both secrets and public keys';
+    warn?.(`the text outside complete PEM blocks is ignored, first on line ${line}: ${cause}`);
+  }
   // `openssl ecparam -genkey` writes the parameters of the curve before the key.
   return blocks
     .filter(([, label]) => label !== 'EC PARAMETERS')
@@ -80,14 +107,20 @@ function pemKeysIn(text: string, half: Half): TicketKey[] {
       // In an environment variable, the line breaks are often escaped, or replaced by spaces.
       const pem = `-----BEGIN ${label}-----\n${body.replaceAll(/\\[nr]|\s/g, '')}\n-----END ${label}-----\n`;
       const create = half === 'public' ? createPublicKey : createPrivateKey;
-      return withAlgorithms(parsed(half, 'PEM', () => create(pem)));
+      return withAlgorithms(parsed(half, 'PEM', () => create(pem), describePem(pem)));
     });
 }
 
-function jsonKeysIn(text: string, half: Half): TicketKey[] {
-  const json = parsed(half, 'JWK', () => Object(JSON.parse(text.trim())) as { keys?: unknown });
-  const { keys, firstRefusal } = readKeySet(Array.isArray(json.keys) ? json.keys : [json], half);
-  if (keys.length === 0 && firstRefusal !== undefined) throw firstRefusal;
+function jsonKeysIn(text: string, half: Half, warn?: WarnOfDoubt): TicketKey[] {
+  const notJson =
+    'it is not one JSON value; put several keys into {"keys": […]}, with no comment, secret or quotation mark around it';
+  const json = parsed(half, 'JWK', () => Object(JSON.parse(text.trim())) as { keys?: unknown }, notJson);
+  if (Array.isArray(json))
+    throw new RangeError(`must contain a valid ${half} key in JWK format: put the array into {"keys": […]}`);
+  const { keys, refusals } = readKeySet(Array.isArray(json.keys) ? json.keys : [json], half);
+  if (keys.length === 0 && refusals[0] !== undefined) throw refusals[0].error;
+  for (const { at, error } of refusals)
+    warn?.(`entry ${at + 1} of the JWK set is ignored, because it ${error.message}`);
   return keys.map(withRs256);
 }
 
@@ -101,15 +134,15 @@ function withRs256(key: TicketKey): TicketKey {
 /** Skips the keys that cannot be used, as RFC 7517, section 5, recommends. */
 function readKeySet(members: readonly unknown[], half: Half) {
   const keys: TicketKey[] = [];
-  let firstRefusal: unknown;
-  for (const member of members) {
+  const refusals: { at: number; error: Error }[] = [];
+  for (const [at, member] of members.entries()) {
     try {
       keys.push(keyOfJwk(Object(member), half));
     } catch (error) {
-      firstRefusal ??= error;
+      refusals.push({ at, error: error as Error });
     }
   }
-  return { keys, firstRefusal };
+  return { keys, refusals };
 }
 
 function keyOfJwk(jwk: JsonWebKey, half: Half): TicketKey {
@@ -122,10 +155,17 @@ function keyOfJwk(jwk: JsonWebKey, half: Half): TicketKey {
   )
     throw new RangeError(`contains a key whose use or key_ops does not allow it to ${needed[0]} signatures`);
   const { key, algorithms } = withAlgorithms(
-    parsed(half, 'JWK', () => {
-      if (jwk.kty === 'oct') return createSecretKey(jwk.k as string, 'base64url');
-      return (half === 'public' ? createPublicKey : createPrivateKey)({ key: jwk, format: 'jwk' });
-    }),
+    parsed(
+      half,
+      'JWK',
+      () => {
+        if (jwk.kty === 'oct') return createSecretKey(jwk.k as string, 'base64url');
+        return (half === 'public' ? createPublicKey : createPrivateKey)({ key: jwk, format: 'jwk' });
+      },
+      half === 'private' && jwk.d === undefined
+        ? 'it has no private part'
+        : 'kty or another field is missing or invalid',
+    ),
   );
   const id = typeof kid === 'string' ? { id: kid } : {};
   if (alg === undefined) return { key, algorithms, ...id };
@@ -136,38 +176,44 @@ function keyOfJwk(jwk: JsonWebKey, half: Half): TicketKey {
   return { key, algorithms: [alg, ...aliases], ...id };
 }
 
-function parsed<T>(half: Half, format: string, parse: () => T): T {
+function parsed<T>(half: Half, format: string, parse: () => T, cause: string): T {
   try {
     return parse();
   } catch {
-    throw new RangeError(`must contain a valid ${half} key in ${format} format`);
+    throw new RangeError(`must contain a valid ${half} key in ${format} format: ${cause}`);
   }
 }
 
-function secretsIn(text: string): TicketKey[] {
-  const { secrets } = secretLines(text.split(/[\r\n]/));
+function secretsIn(text: string, warn?: WarnOfDoubt): TicketKey[] {
+  const lines = text.split(/\r\n?|\n/).map((line) => line.trim());
+  const { secrets } = secretLines(lines);
   // A key may be a binary file, or be wrapped over several lines.
   for (const each of new Set([...secrets.slice(0, MAX_KEYS), secrets.join(''), text])) {
     const mistake = describeNonSecret(each);
     if (mistake !== null)
       throw new RangeError(`must not be used as a secret, because it contains ${mistake}`);
   }
-  return secrets.map((line) => {
+  const keys = secrets.map((line) => {
+    const [name, bytes] = [`line ${lines.indexOf(line) + 1}`, Buffer.byteLength(line)];
     // A line with spaces is a comment, or a public key in another format.
-    if (/\s/.test(line)) throw invalidSecret();
+    if (/\s/.test(line)) throw invalidSecret(`${name} contains a space`);
+    if (bytes < MIN_SECRET_BYTES) throw invalidSecret(wrappingIn(lines) ?? `${name} has ${bytes} bytes`);
     return withAlgorithms(createSecretKey(line, 'utf8'));
   });
+  if (warn !== undefined) for (const doubt of doubtsAboutSecrets(text, 'key')) warn(doubt);
+  return keys;
 }
 
-function invalidSecret(): RangeError {
+function invalidSecret(cause: string): RangeError {
   return new RangeError(
-    `must contain secrets of ${MIN_SECRET_BYTES} bytes or more without spaces, or keys in PEM or JWK format: generate a secret with openssl rand -hex 32`,
+    `must contain secrets of ${MIN_SECRET_BYTES} bytes or more without spaces, or keys in PEM or JWK format, but ${cause}; generate a secret with openssl rand -hex 32`,
   );
 }
 
 function withAlgorithms(key: KeyObject): TicketKey {
   if (key.type === 'secret') {
-    if ((key.symmetricKeySize ?? 0) < MIN_SECRET_BYTES) throw invalidSecret();
+    if ((key.symmetricKeySize ?? 0) < MIN_SECRET_BYTES)
+      throw invalidSecret(`a secret has ${key.symmetricKeySize} bytes`);
     return { key, algorithms: SECRET_ALGORITHMS };
   }
   const { namedCurve, modulusLength = MIN_RSA_BITS, publicExponent } = key.asymmetricKeyDetails ?? {};

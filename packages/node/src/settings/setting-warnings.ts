@@ -1,0 +1,56 @@
+/** Finds settings that are valid, but probably do not mean what the operator intended. Released nodes start with them, so none is refused. */
+import { SETTING_ROWS, type Setting, type SettingKey } from './schema.ts';
+import { doubtsAboutSecrets } from './secret-lines.ts';
+import type { SettingsSource } from './settings-source.ts';
+import { doubtAboutDuration, slipIn } from './typing-hints.ts';
+
+/** Each pair is a secret, and the file that replaces it. An operator may expect a node to accept both. */
+const REPLACED_BY_FILE = [
+  ['password', 'passwordFile'],
+  ['ticketKey', 'ticketKeyFile'],
+] as const;
+
+/**
+ * Returns the warnings, which never show a secret. Keys and reloaded files are checked where they are parsed.
+ * @param adminToken the token from its file or its variable.
+ */
+export function settingWarnings(source: SettingsSource, adminToken: string | null): string[] {
+  const isGiven = (key: SettingKey): boolean => source.raw(key) !== undefined;
+  const aboutSecret = (key: SettingKey, text: string): string[] =>
+    doubtsAboutSecrets(text, 'password').map((doubt) => `${source.where(key)}: ${doubt}`);
+  return [
+    ...SETTING_ROWS.flatMap(([key, setting]) =>
+      isGiven(key) ? (aboutDuration(source, key, setting) ?? aboutText(source, key, setting) ?? []) : [],
+    ),
+    ...REPLACED_BY_FILE.filter((pair) => pair.every(isGiven)).map(
+      ([key, file]) =>
+        `${source.where(key)} is ignored, because ${source.where(file)} is set: the node accepts only the content of that file`,
+    ),
+    ...[source.get('password') ?? []].flat().flatMap((text) => aboutSecret('password', text)),
+    ...aboutSecret(isGiven('adminTokenFile') ? 'adminTokenFile' : 'adminToken', adminToken ?? ''),
+  ];
+}
+
+function aboutDuration(
+  source: SettingsSource,
+  key: SettingKey,
+  { type, defaultText }: Setting,
+): string | null {
+  // The name of an option states its unit.
+  if (type.placeholder !== 'ms' || source.origin === 'options') return null;
+  try {
+    type.check(`${source.raw(key)}s`);
+  } catch {
+    // The value is not valid as seconds, so it was not meant that way.
+    return null;
+  }
+  return doubtAboutDuration(source.where(key), source.raw(key), Number(defaultText));
+}
+
+/** Examines the parsed value, because some checks remove quotation marks and blanks. */
+function aboutText(source: SettingsSource, key: SettingKey, { secret }: Setting): string | null {
+  if (secret && key !== 'joinTicket') return null;
+  const texts = [source.get(key)].flat().filter((each) => typeof each === 'string');
+  const slip = [texts.join(), ...texts].map(slipIn).find((each) => each !== null);
+  return slip === undefined ? null : `${source.where(key)} is used exactly as given, although ${slip}`;
+}
