@@ -19,6 +19,12 @@ export interface ServerInfo {
   readonly isSmalti: boolean;
   /** True for a node of a Redis Cluster with several shards, which has only some of the keys. */
   readonly isShard: boolean;
+  /** The `maxmemory-policy` of a server that deletes keys when it is full; otherwise null. */
+  readonly evictionPolicy: string | null;
+  /** The number of keys that the server has evicted since its start. */
+  readonly evictedKeys: number;
+  /** The databases that have keys, selected or not. */
+  readonly allDatabases: ServerInfo['databases'];
   /** The selected databases that have keys, in ascending order. */
   readonly databases: readonly {
     readonly db: number;
@@ -55,12 +61,16 @@ export async function serverInfo(connection: RedisConnection, only: number | nul
     hasFieldTtls: /subexpiry=[1-9]/.test(rest),
   }));
   const runId = /^run_id:(\w+)/m.exec(text)?.[1] ?? '';
+  const policy = /^maxmemory_policy:(?!noeviction)(\S+)/m.exec(text)?.[1] ?? null;
   return {
     runId,
     identity: /^smalti_cluster:(\w+)/m.exec(text)?.[1] ?? runId,
     majorVersion: Number(/^redis_version:(\d+)/m.exec(text)?.[1] ?? 0),
     isSmalti: /^smalti_cluster:/m.test(text),
     isShard: /^cluster_enabled:1/m.test(text) && !(await isOnlyShard(connection)),
+    evictionPolicy: /^maxmemory:0\b/m.test(text) ? null : policy,
+    evictedKeys: Number(/^evicted_keys:(\d+)/m.exec(text)?.[1] ?? 0),
+    allDatabases: databases,
     databases: databases.filter(({ db }) => only === null || db === only),
   };
 }
@@ -126,14 +136,15 @@ async function countKeys(copy: Copy): Promise<number> {
   return count;
 }
 
-async function copyDatabase(copy: Copy, db: number, mayHaveFieldTtls: boolean): Promise<void> {
+async function copyDatabase(copy: Copy, db: number, reportsFieldTtls: boolean): Promise<void> {
   const { source: from, target: to, state, signal, advanced } = copy;
   const [source, target] = [from.connection, to.connection];
   const facts = {
     hasStreamCounters: to.info.majorVersion >= 7,
     isFromSmalti: from.info.isSmalti,
     isToSmalti: to.info.isSmalti,
-    mayHaveFieldTtls,
+    reportsFieldTtls,
+    learned: { lacksHpttl: false },
   };
   let hasUnknownTtls = false;
   do {

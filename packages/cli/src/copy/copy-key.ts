@@ -1,6 +1,6 @@
-import { READERS, type SourceKey, type Words } from './key-commands.ts';
+import { READERS, type ReadFieldTtls, type SourceKey, type Words } from './key-commands.ts';
 import { hasFieldTtls, isHyperLogLog } from './lost-features.ts';
-import { type RedisConnection, type Reply, ReplyError } from './redis-connection.ts';
+import { isRefusal, type RedisConnection, type Reply, ReplyError } from './redis-connection.ts';
 
 /** The key to copy. Both connections have already selected the key's database. */
 export interface KeyCopy extends SourceKey {
@@ -8,8 +8,10 @@ export interface KeyCopy extends SourceKey {
   readonly signal: AbortSignal;
   readonly isFromSmalti: boolean;
   readonly isToSmalti: boolean;
-  /** False if no hash in the source's database has fields with a TTL. */
-  readonly mayHaveFieldTtls: boolean;
+  /** True if `INFO` reports hash fields with a TTL in the source's database. Not every server that has such fields reports them. */
+  readonly reportsFieldTtls: boolean;
+  /** The keys of a database share this object, so that a source without `HPTTL` is not asked again for each hash. */
+  readonly learned: { lacksHpttl: boolean };
 }
 
 /** The result for one key. `problem` describes what is missing or unusable in the target. */
@@ -31,7 +33,9 @@ const MAX_ATTEMPTS = 5;
 const TRANSIENT = /^(?:TRYAGAIN|UNKNOWN|LOADING|WRONGTYPE|NOGROUP|ERR no such key)/;
 
 /** The problem of a hash whose source reports the TTLs of fields only for a whole database. */
-export const UNKNOWN_FIELD_TTLS = 'the database has TTLs of hash fields, which are not copied';
+export const UNKNOWN_FIELD_TTLS =
+  'the database has TTLs of hash fields, which are not copied: the source refuses HPTTL';
+const LOST_FIELD_TTLS = 'copied, except for the TTLs of hash fields';
 
 /**
  * Replaces a key in the target with the source's version. If the target refuses part of the value, the key is deleted from the target.
@@ -77,18 +81,30 @@ async function attemptCopy(copy: KeyCopy, write: (words: Words) => Promise<Reply
   let problem: string | null = null;
   let [unanswered, bytes]: [Promise<void>[], number] = [[], 0];
   const send = (words: Words): void => {
-    const answered = write(words).then((reply) => {
-      if (words[0] === 'XCLAIM' && String(reply) === '')
-        problem = 'copied, except for pending entries that refer to deleted stream entries';
-    });
+    const answered = write(words).then(
+      (reply) => {
+        if (words[0] === 'XCLAIM' && String(reply) === '')
+          problem = 'copied, except for pending entries that refer to deleted stream entries';
+      },
+      (error: unknown) => {
+        if (words[0] !== 'HPEXPIRE' || !isRefusal(error)) throw error;
+        problem = `${LOST_FIELD_TTLS}: the target refuses HPEXPIRE (${error.message.replace(/, with args.*/, '')})`;
+      },
+    );
     // Prevent an unhandled rejection. The command's failure is reported when the batch is awaited.
     answered.catch(() => {});
     unanswered.push(answered);
     for (const word of words) bytes += word.length;
   };
+  let hasUnreadTtls = false;
+  const readFieldTtls: ReadFieldTtls = async (fields) => {
+    const ttls = await fieldTtlsOf(copy, fields);
+    hasUnreadTtls ||= ttls === null;
+    return ttls ?? [];
+  };
   if (type !== 'string') send(['DEL', key]);
   let needsTtl = ttlMs >= 0;
-  for await (const words of read(copy)) {
+  for await (const words of read(copy, readFieldTtls)) {
     if (copy.isToSmalti && !copy.isFromSmalti && words[0] === 'SET' && isHyperLogLog(words[2] ?? ''))
       problem = 'a HyperLogLog was copied as a string; Smalti has no commands for it';
     send(words);
@@ -101,10 +117,22 @@ async function attemptCopy(copy: KeyCopy, write: (words: Words) => Promise<Reply
   }
   if (ttlMs >= 0) send(['PEXPIRE', key, String(Math.ceil(expiresAt - performance.now()))]);
   await Promise.all(unanswered);
-  if (type === 'hash' && copy.mayHaveFieldTtls) {
-    const hasTtls = await hasFieldTtls(copy, copy.isFromSmalti);
+  if (hasUnreadTtls && copy.reportsFieldTtls) {
+    const hasTtls = copy.isFromSmalti ? await hasFieldTtls(copy) : null;
     if (hasTtls !== false)
-      problem = hasTtls ? 'copied, except for the TTLs of hash fields' : UNKNOWN_FIELD_TTLS;
+      problem = hasTtls ? `${LOST_FIELD_TTLS}: the source refuses HPTTL` : UNKNOWN_FIELD_TTLS;
   }
   return { copied: true, problem };
+}
+
+/** Returns the reply of `HPTTL`, or null if the source refuses that command. */
+async function fieldTtlsOf({ source, key, learned }: KeyCopy, fields: Words): Promise<number[] | null> {
+  if (learned.lacksHpttl) return null;
+  try {
+    return await source.call<number[]>('HPTTL', key, 'FIELDS', String(fields.length), ...fields);
+  } catch (error) {
+    if (!isRefusal(error)) throw error;
+    learned.lacksHpttl ||= /unknown command|needs version|^NOPERM/.test(error.message);
+    return null;
+  }
 }

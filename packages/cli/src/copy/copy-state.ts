@@ -18,6 +18,8 @@ export interface CopyState {
   cursor: string;
   /** The `run_id` of the source. Redis's cursors are not valid after a restart. */
   sourceRun: string;
+  /** The target's count of evicted keys when the copy began. The files of releases up to 0.5.0 lack it. */
+  evictedBefore?: number;
   scanned: number;
   copied: number;
   omissions: Omission[];

@@ -11,7 +11,10 @@ export interface SourceKey {
   readonly hasStreamCounters: boolean;
 }
 
-type Reader = (from: SourceKey) => AsyncGenerator<Words>;
+/** Returns the reply of `HPTTL` for fields of the key, or an empty list if their TTLs are unknown. */
+export type ReadFieldTtls = (fields: Strings) => Promise<readonly number[]>;
+
+type Reader = (from: SourceKey, readFieldTtls: ReadFieldTtls) => AsyncGenerator<Words>;
 type Strings = readonly string[];
 
 /** The number of elements that one read asks for. */
@@ -21,6 +24,8 @@ const PAGE_SIZE = 256;
  * remaining elements go into the next command.
  */
 const PIECE_BYTES = 256 * 1024;
+/** `HPTTL` returns these for a field without a TTL, and for a field that has expired since the scan. */
+const [NO_TTL, NO_FIELD] = [-1, -2];
 const MAX_SEQUENCE = 2n ** 64n - 1n;
 
 /**
@@ -32,7 +37,7 @@ export const READERS: ReadonlyMap<string, Reader> = new Map(
     string: readString,
     list: readList,
     set: scanning('SSCAN', 'SADD', (members) => members.map((member) => [member])),
-    hash: scanning('HSCAN', 'HSET', pairsOf),
+    hash: readHash,
     zset: scanning('ZSCAN', 'ZADD', (items) => pairsOf(items).map(([member, score]) => [score, member])),
     stream: readStream,
   }),
@@ -58,6 +63,25 @@ async function* readList({ source, key }: SourceKey): AsyncGenerator<Words> {
   }
 }
 
+async function* readHash(from: SourceKey, readFieldTtls: ReadFieldTtls): AsyncGenerator<Words> {
+  for await (const items of scanPages(from, 'HSCAN')) {
+    const pairs = pairsOf(items);
+    if (pairs.length === 0) continue;
+    const ttls = await readFieldTtls(pairs.map(([field]) => field));
+    const readAt = performance.now();
+    yield* packed(
+      ['HSET', from.key],
+      pairs.filter((_, at) => ttls[at] !== NO_FIELD),
+    );
+    for (const [at, [field]] of pairs.entries()) {
+      const ttlMs = ttls[at] ?? NO_TTL;
+      if (ttlMs < 0) continue;
+      const leftMs = Math.max(0, Math.ceil(ttlMs - (performance.now() - readAt)));
+      yield ['HPEXPIRE', from.key, String(leftMs), 'FIELDS', '1', field];
+    }
+  }
+}
+
 function scanning(scan: string, add: string, toArguments: (items: Strings) => readonly Words[]): Reader {
   return async function* (from) {
     for await (const items of scanPages(from, scan)) yield* packed([add, from.key], toArguments(items));
@@ -65,7 +89,7 @@ function scanning(scan: string, add: string, toArguments: (items: Strings) => re
 }
 
 /** Yields the pages of `HSCAN`, `SSCAN` or `ZSCAN`. */
-export async function* scanPages({ source, key }: SourceKey, scan: string): AsyncGenerator<Strings> {
+async function* scanPages({ source, key }: SourceKey, scan: string): AsyncGenerator<Strings> {
   let cursor = '0';
   do {
     const [next, items] = await source.call<[string, Strings]>(scan, key, cursor, 'COUNT', String(PAGE_SIZE));

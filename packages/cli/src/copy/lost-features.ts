@@ -1,5 +1,5 @@
-import { type SourceKey, scanPages } from './key-commands.ts';
-import { ReplyError } from './redis-connection.ts';
+import type { SourceKey } from './key-commands.ts';
+import { isRefusal } from './redis-connection.ts';
 
 /** A HyperLogLog starts with `HYLL`, a byte for its encoding, three zero bytes, and eight bytes for its cached count. */
 const HEADER_BYTES = 16;
@@ -23,20 +23,12 @@ export function isHyperLogLog(value: string): boolean {
   return registers === REGISTERS;
 }
 
-/** Returns true if a field of the hash has a TTL, or null if the source cannot report that. */
-export async function hasFieldTtls(from: SourceKey, isSmalti: boolean): Promise<boolean | null> {
-  const { source, key } = from;
+/** Asks a node that lacks `HPTTL` whether a field of the hash has a TTL. Returns null if the source cannot report that either. */
+export async function hasFieldTtls({ source, key }: SourceKey): Promise<boolean | null> {
   try {
-    if (isSmalti) return (await source.call('SMALTI.FIELDTTLS', key)) === 1;
-    for await (const items of scanPages(from, 'HSCAN')) {
-      const fields = items.filter((_, at) => at % 2 === 0);
-      if (fields.length === 0) continue;
-      const ttls = await source.call<number[]>('HPTTL', key, 'FIELDS', String(fields.length), ...fields);
-      if (ttls.some((ms) => ms >= 0)) return true;
-    }
-    return false;
+    return (await source.call('SMALTI.FIELDTTLS', key)) === 1;
   } catch (error) {
-    if (error instanceof ReplyError && /^(?:ERR unknown command|NOPERM)/.test(error.message)) return null;
+    if (isRefusal(error)) return null;
     throw error;
   }
 }

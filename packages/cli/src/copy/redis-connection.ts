@@ -7,6 +7,11 @@ export type Reply = string | number | null | readonly Reply[];
 /** An error reply. Its message starts with a code such as `ERR`. */
 export class ReplyError extends Error {}
 
+/** Returns true for an error reply that a retry would get too: the server lacks the command, forbids it, or rejects its arguments. */
+export function isRefusal(error: unknown): error is ReplyError {
+  return error instanceof ReplyError && /^(?:ERR|NOPERM)/.test(error.message);
+}
+
 /** The address of a server, and the credentials for it. */
 export interface RedisEndpoint extends RedisAccess {
   readonly address: string;

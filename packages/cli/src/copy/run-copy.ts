@@ -14,6 +14,9 @@ const SAVE_EVERY_MS = 1_000;
 
 const ONE_SHARD =
   'the source is one node of a Redis Cluster: import each of its other masters with --replace';
+const KEYS_ONLY =
+  'an export leaves out the jobs, queues, schedules and locks of the typed API: smalti backup includes them';
+const STOP_EVICTION = 'set its maxmemory-policy to noeviction';
 
 /**
  * Runs `smalti import` or `smalti export`, and returns the exit code.
@@ -32,6 +35,7 @@ export async function runCopy(settings: CopySettings, output: Output, signal: Ab
     tls = null,
   } = settings;
   const copy = `${direction} ${redis.address}/${database ?? '*'} ${match ?? '*'}`;
+  for (const warning of settings.warnings) output.error(`warning: ${warning}\n`);
   const saved = loadState(stateFile, copy);
   const { resp, failures } =
     settings.resp === null
@@ -55,6 +59,7 @@ export async function runCopy(settings: CopySettings, output: Output, signal: Ab
     checkTarget(source, target, settings.replace || resumed !== null);
     const start = { db: 0, cursor: '0', sourceRun: '', scanned: 0, copied: 0, omissions: [] };
     const state: CopyState = resumed ?? { copy, target: target.info.identity, ...start };
+    state.evictedBefore ??= target.info.evictedKeys;
     saveState(stateFile, state);
     begun = state;
     if (resumed !== null && !json) output.error(`resuming after ${state.copied} keys, from ${stateFile}\n`);
@@ -69,12 +74,13 @@ export async function runCopy(settings: CopySettings, output: Output, signal: Ab
       };
       return copyDatabases({ settings, source, target, state, signal, advanced });
     });
+    state.omissions.push(...(await evictions(target, state.evictedBefore)));
     // `--match` asks for certain keys only.
     if (direction === 'import' && (match ?? '*') === '*')
       state.omissions.push(...(await functionLibraries(source.connection)));
     if (source.info.isShard) state.omissions.push({ db: null, key: null, reason: ONE_SHARD });
     removeState(stateFile);
-    return report(state, target.connection.address, json, output);
+    return report(state, notesOn(settings, source, target, state), target.connection.address, json, output);
   } catch (error) {
     if (error instanceof UsageError) throw error;
     const failure = redisFailure(
@@ -121,7 +127,46 @@ async function functionLibraries(source: RedisConnection): Promise<readonly Omis
   }));
 }
 
-function report({ copied, omissions }: CopyState, target: string, json: boolean, output: Output): number {
+/** A server that evicts accepts every write, so only its counter shows the loss. */
+async function evictions({ connection, info }: Side, before: number): Promise<readonly Omission[]> {
+  if (info.isSmalti) return [];
+  const { evictedKeys } = await serverInfo(connection, null);
+  // CONFIG RESETSTAT resets the counter.
+  const evicted = evictedKeys < before ? evictedKeys : evictedKeys - before;
+  if (evicted === 0) return [];
+  const reason = `the target evicted ${evicted} keys during the copy, so copied keys or its own are missing: raise its maxmemory, ${STOP_EVICTION}, and export again with --replace`;
+  return [{ db: null, key: null, reason }];
+}
+
+/** Returns the remarks on a finished copy that do not make it fail. */
+function notesOn(settings: CopySettings, source: Side, target: Side, { copied }: CopyState): string[] {
+  const notes = copied === 0 ? [describeSourceKeys(settings, source)] : [];
+  const { evictionPolicy } = target.info;
+  if (evictionPolicy !== null)
+    notes.push(
+      `the target evicts keys when it is full (${evictionPolicy}): to keep all keys, ${STOP_EVICTION}`,
+    );
+  if (settings.direction === 'export') notes.push(KEYS_ONLY);
+  return notes;
+}
+
+function describeSourceKeys({ database, match }: CopySettings, { connection, info }: Side): string {
+  const source = `the source ${connection.address}`;
+  if (info.allDatabases.length === 0) return `${source} reports no keys in any database`;
+  const places = info.allDatabases.map(({ db, keys }) => `${keys} keys in database ${db}`);
+  const facts = [`${source} has ${places.join(', ')}`];
+  if (database !== null) facts.push(`the URL selects only database ${database}, on both sides`);
+  if (match !== null) facts.push(`--match selects only ${JSON.stringify(match)}`);
+  return facts.join('; ');
+}
+
+function report(
+  { copied, omissions }: CopyState,
+  notes: readonly string[],
+  target: string,
+  json: boolean,
+  output: Output,
+): number {
   // Redis's SCAN can return a key more than once.
   const distinct = new Map(omissions.map((each) => [JSON.stringify(each), each]));
   const problems = [...distinct.values()].map((each) => ({
@@ -129,13 +174,14 @@ function report({ copied, omissions }: CopyState, target: string, json: boolean,
     key: each.key && Buffer.from(each.key, 'latin1').toString(),
   }));
   if (json) {
-    output.out(`${JSON.stringify({ copied, problems }, null, 2)}\n`);
+    output.out(`${JSON.stringify({ copied, problems, notes }, null, 2)}\n`);
   } else {
     output.out(`copied ${copied} keys to ${target}${problems.length > 0 ? ', with these problems:' : ''}\n`);
     for (const { db, key, reason } of problems) {
       const place = (db === null ? '' : `db ${db}`) + (key === null ? '' : `, key ${JSON.stringify(key)}`);
       output.out(`  ${place === '' ? '' : `${place}: `}${reason}\n`);
     }
+    for (const note of notes) output.error(`note: ${note}\n`);
   }
   return problems.length === 0 ? ExitCode.done : ExitCode.failed;
 }

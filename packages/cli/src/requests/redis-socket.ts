@@ -1,4 +1,4 @@
-import { connect, type Socket } from 'node:net';
+import { connect, isIP, type Socket } from 'node:net';
 import { connect as connectSecurely } from 'node:tls';
 import { type ClientTls, splitAddress } from '@smalti/node/internal';
 import type { Failure } from './http-request.ts';
@@ -20,7 +20,9 @@ export function openSocket(address: string, tls: ClientTls | null, timeoutMs: nu
   const place = splitAddress(address);
   return new Promise((resolve, fail) => {
     const trust = tls === null || tls.ca === null ? {} : { ca: tls.ca };
-    const socket = tls === null ? connect(place) : connectSecurely({ ...place, ...trust });
+    // Node.js sends no server name (SNI) by itself. RFC 6066 allows neither an IP address nor a trailing dot in it.
+    const name = isIP(place.host) === 0 ? { servername: place.host.replace(/\.$/, '') } : {};
+    const socket = tls === null ? connect(place) : connectSecurely({ ...place, ...trust, ...name });
     const timer = setTimeout(() => socket.destroy(new Error('timed out')), timeoutMs);
     const reject = (error: Error): void => fail(new Error(`UNREACHABLE ${address}: ${error.message}`));
     socket.once('error', reject);

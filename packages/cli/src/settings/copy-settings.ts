@@ -1,5 +1,13 @@
 import { unescape as decode } from 'node:querystring';
-import { type ClientTls, checked, checks, type Flags, take, UsageError } from '@smalti/node/internal';
+import {
+  type ClientTls,
+  checked,
+  checks,
+  type Flags,
+  take,
+  UsageError,
+  unseenIn,
+} from '@smalti/node/internal';
 import { type AdminSettings, accessSettings } from './admin-settings.ts';
 
 /** The validated settings of `smalti import` and `smalti export`. */
@@ -20,9 +28,14 @@ export interface CopySettings
   /** True if the target may already have keys. */
   readonly replace: boolean;
   readonly stateFile: string;
+  /** Describes the parts of the URL that are ignored. */
+  readonly warnings: readonly string[];
 }
 
 const REDIS_PORT = '6379';
+const URL_FORM = 'redis://[[USER]:PASSWORD@]HOST[:PORT][/DB], or rediss://… for TLS';
+/** Matches the query parameters with which Redis clients select a database. */
+const DATABASE_PARAMETER = /^(?:db|database)$/i;
 /**
  * The default timeout allows for a failover: a node can take ten seconds to fail a command, after which the copy sends the command
  * again.
@@ -37,13 +50,14 @@ export function copySettings(
   flags: Flags,
 ): CopySettings {
   const { http, password = null, tls = null } = accessSettings(flags);
-  const { database, ...redis } = checked('URL', given, () => parseUrl(given), true);
+  const { database, warnings, ...redis } = checked('URL', given, () => parseUrl(given), true);
   const resp = take<readonly string[]>(flags, 'resp', checks.redisAddresses, []);
   if (resp.length > 1) throw new UsageError('--resp', resp.join(), 'must be the address of one node');
   return {
     direction,
     redis,
     database,
+    warnings,
     http,
     password,
     tls,
@@ -56,20 +70,44 @@ export function copySettings(
   };
 }
 
-function parseUrl(text: string): CopySettings['redis'] & Pick<CopySettings, 'database'> {
+function parseUrl(text: string): CopySettings['redis'] & Pick<CopySettings, 'database' | 'warnings'> {
   const url = URL.parse(text);
-  if (
-    url === null ||
-    !/^rediss?:$/.test(url.protocol) ||
-    url.hostname === '' ||
-    !/^\/?\d{0,9}$/.test(url.pathname)
-  )
-    throw new RangeError('must be redis://[[USER]:PASSWORD@]HOST[:PORT][/DB], or rediss://… for TLS');
+  const invalid = (cause: string) => new RangeError(`must be ${URL_FORM}, but ${cause}`);
+  if (!/^\s*rediss?:\/\//i.test(text)) throw invalid(unseenIn(text) ?? 'it starts with neither');
+  // Each of these characters ends the host, so the start of the password would be taken for the address.
+  if (/\/\/.*[/?#].*@/s.test(text) && (url === null || !/^[^@#]*(?:@[^@#]*)?[?&]\w+=[^#]*@/.test(text)))
+    throw invalid(
+      'its password contains /, ? or #: percent-encode them as %2F, %3F and %23, or put the password in REDISCLI_AUTH',
+    );
+  if (url === null || url.hostname === '') throw invalid('it does not have exactly one valid host and port');
   return {
     address: `${url.hostname}:${url.port || REDIS_PORT}`,
     user: decode(url.username) || null,
     password: decode(url.password) || process.env.REDISCLI_AUTH?.replace(/[\r\n]+$/, '') || null,
     tls: url.protocol === 'rediss:' ? { ca: null } : null,
-    database: url.pathname.length > 1 ? Number(url.pathname.slice(1)) : null,
+    database: databaseOf(url),
+    warnings: ignoredPartsOf(url),
   };
+}
+
+/** Returns the database in the path or the query, or null for all. A doubtful one is refused, because a guess could overwrite another. */
+function databaseOf({ pathname, searchParams }: URL): number | null {
+  const given = [...searchParams].flatMap(([name, value]) => (DATABASE_PARAMETER.test(name) ? [value] : []));
+  if (pathname.length > 1) given.unshift(pathname.slice(1));
+  if (!given.every((each) => /^\d{1,9}$/.test(each)))
+    throw new RangeError(`must be ${URL_FORM}, but its database is not a number`);
+  const numbers = [...new Set(given.map(Number))];
+  if (numbers.length > 1) throw new RangeError(`names the databases ${numbers.join(' and ')}: give only one`);
+  return numbers[0] ?? null;
+}
+
+/** The warnings show no value, because a value may be a password. */
+function ignoredPartsOf({ searchParams, hash, username, password }: URL): string[] {
+  const parts = [...new Set(searchParams.keys())]
+    .filter((name) => !DATABASE_PARAMETER.test(name))
+    .map((name) => `the parameter ${JSON.stringify(name)}`);
+  if (hash !== '') parts.push('the text after #');
+  if (username !== '' && password === '' && !process.env.REDISCLI_AUTH)
+    parts.push('a user without a password');
+  return parts.map((part) => `${part} in the URL is ignored: the form is ${URL_FORM}`);
 }

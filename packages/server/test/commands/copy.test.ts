@@ -5,7 +5,7 @@ import { copySettings, runCopy } from '@smalti/cli/internal';
 import { needs } from '@smalti/config/requirements';
 import { SmaltiError, silentLogger } from '@smalti/core';
 import { Redis } from 'ioredis';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { RespServer } from '../../src/resp/resp-server.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 import { type RedisServer, startRedis } from '../support/redis-server.ts';
@@ -210,7 +210,79 @@ describe('import and export', needs('redisServer'), () => {
     expect(await node.exists('lock')).toBe(0);
   });
 
-  it('reports that an export drops the TTLs of map entries', async () => {
+  it.each([
+    [6, { code: 0 }, 10],
+    [5, { code: 1, text: expect.stringContaining('the target refuses HPEXPIRE') }, 0],
+  ])(
+    'copies the TTLs of hash fields to machine version %i, or reports their loss',
+    async (inForce, outcome, minutes) => {
+      const source = new FakeGroup();
+      source.machineVersion = { inForce: 6, newest: 6 };
+      group.machineVersion = { inForce, newest: 6 };
+      const status = source.status();
+      source.status = () => ({ ...status, cluster: 'other' as never });
+      const other = new RespServer(fakeService(source), silentLogger);
+      const url = `redis://127.0.0.1:${await other.listen('127.0.0.1:0')}`;
+      const client = new Redis(url, { protocol: 2 });
+      onTestFinished(async () => {
+        client.disconnect();
+        await other.close(10);
+      });
+      const fields = numbered(300);
+      await client.hset('codes', 'lasting', 1, ...fields.flatMap((field) => [field, 1]));
+      await client.call('HEXPIRE', 'codes', 600, 'FIELDS', fields.length, ...fields);
+
+      expect(await copy('import', { url })).toMatchObject(outcome);
+      expect(await node.hlen('codes')).toBe(301);
+      if (minutes === 0) return;
+      const [lasting, ...ttls] = (await node.call(
+        'HTTL',
+        'codes',
+        'FIELDS',
+        301,
+        'lasting',
+        ...fields,
+      )) as number[];
+      expect(lasting).toBe(-1);
+      expect(new Set(ttls.map((seconds) => Math.round(seconds / 60)))).toEqual(new Set([minutes]));
+    },
+  );
+
+  it('leaves other databases alone with ?db=, and reports where the keys are and what is left out', async () => {
+    await Promise.all([node.set('a', 'ours'), redis.set('a', 'theirs')]);
+    const { text } = await copy('export', { url: `${urlOf(PASSWORD)}?db=2`, replace: true });
+    expect(text).toMatch(
+      /copied 0 keys.*1 keys in database 0; the URL selects only database 2.*leaves out the jobs/s,
+    );
+    expect(await redis.get('a')).toBe('theirs');
+  });
+
+  it('fails if the target has evicted keys, even before the copy was resumed', async () => {
+    const cache = await startRedis(['--maxmemory', '3mb', '--maxmemory-policy', 'allkeys-lru']);
+    onTestFinished(() => cache?.stop());
+    const flags = { url: `redis://127.0.0.1:${cache?.port}`, replace: true } as const;
+    const evicted = { code: 1, text: expect.stringMatching(/the target evicted \d+ keys/) };
+    await Promise.all(numbered(100).map((key) => node.set(key, 'x'.repeat(10))));
+    expect(await copy('export', flags)).toEqual({ code: 0, text: expect.stringContaining('allkeys-lru') });
+    await copy('export', { ...flags, match: 'none', signal: AbortSignal.abort() });
+    const interrupted = readFileSync(stateFile);
+    rmSync(stateFile);
+
+    await Promise.all(numbered(500).map((key) => node.set(key, 'x'.repeat(8_000))));
+    expect(await copy('export', flags)).toEqual(evicted);
+    writeFileSync(stateFile, interrupted);
+    expect(await copy('export', { ...flags, match: 'none' })).toEqual(evicted);
+  });
+
+  it('resumes from a progress file of 0.5.0', async () => {
+    await redis.set('a', 1);
+    await copy('import', { signal: AbortSignal.abort() });
+    const { evictedBefore: _, ...released } = JSON.parse(readFileSync(stateFile, 'utf8'));
+    writeFileSync(stateFile, JSON.stringify(released));
+    expect(await copy('import')).toEqual({ code: 0, text: expect.stringMatching(/^resuming/) });
+  });
+
+  it('reports that an export drops the TTLs of map entries before machine version 6', async () => {
     await node.hset('sessions', 'ada', 1);
     await group.execute({ op: 'hexpire', key: 'sessions', field: 'ada', in: 60_000 });
     expect(await copy('export')).toEqual({
