@@ -71,8 +71,9 @@ export function build(args: readonly string[], output: Output, run: Runs): Comma
 
   const warn = (warning: string): void => output.error(`warning: ${warning}\n`);
   program.hook('preAction', (_, command) => {
-    // A node logs its own warnings, which also cover its variables and its config file.
-    if (command !== node) for (const warning of durationWarnings(command)) warn(warning);
+    // A node logs its own warnings about durations, which also cover its variables and its config file.
+    for (const warning of command === node ? repetitionWarnings(args) : durationWarnings(command))
+      warn(warning);
   });
 
   const start = program
@@ -101,6 +102,13 @@ export function build(args: readonly string[], output: Output, run: Runs): Comma
     .description('Print a completion script for bash, zsh or fish: source <(smalti completion bash)')
     .action((shell: string) => output.out(completionOf(program, shell)));
   return program;
+}
+
+/** Unlike lists of addresses, these lists are not combined: a command that overrides the origins must not admit the earlier ones too. */
+function repetitionWarnings(args: readonly string[]): string[] {
+  return [SETTINGS.allowedOrigins, SETTINGS.sentinelNames]
+    .filter(({ flag }) => args.filter((arg) => arg.split('=')[0] === `--${flag}`).length > 1)
+    .map(({ flag }) => `--${flag} is repeated, and only its last value counts: give one list with commas`);
 }
 
 function durationWarnings(command: Command): string[] {

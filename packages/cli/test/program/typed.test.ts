@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { adminToken, readConfig, readKeyFile } from '@smalti/node/internal';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { type Actions, runProgram } from '../../src/program/program.ts';
 
 const BOM = '\ufeff';
@@ -165,6 +165,22 @@ describe('a command-line argument', () => {
 });
 
 describe('the command line', () => {
+  it.each(['allowed-origins', 'sentinel-names'])(
+    'keeps the last value of a repeated --%s, and warns',
+    async (flag) => {
+      const lines: string[] = [];
+      const output = { out: () => {}, error: (line: string) => void lines.push(line) };
+      const node = vi.fn<Actions['node']>(async () => 0);
+      const actions: Partial<Actions> = { node };
+      const keyFile = `--key-file=${file(utf8('k'.repeat(32)))}`;
+      const required = ['--id=n1', '--listen=9001', '--http=8001', '--data=d', keyFile, '--bootstrap'];
+      const repeated = [`--${flag}=https://first.test`, `--${flag}`, 'https://last.test'];
+      expect(await runProgram(['node', ...required, ...repeated], actions as Actions, output)).toBe(0);
+      expect(Object.values(node.mock.calls[0]?.[0] ?? {})).toContainEqual(['https://last.test']);
+      expect(lines).toEqual([expect.stringContaining(`--${flag} is repeated`)]);
+    },
+  );
+
   it.each([
     ['30', ['warning: --timeout 30 means 30 milliseconds: write 30s for seconds, or 30ms to confirm it\n']],
     ['30s', []],

@@ -323,10 +323,7 @@ export const SETTINGS = {
     flag: 'allowed-origins',
     option: 'allowedOrigins',
     server: true,
-    type: {
-      ...valueType(checks.origins, 'origins', 'string | readonly string[]'),
-      combine: checks.joinLists,
-    },
+    type: valueType(checks.origins, 'origins', 'string | readonly string[]'),
     default: [],
     help: 'Let pages from these origins use connectSmalti, such as https://app.example.com or capacitor://localhost. Separate several with commas.',
   },
@@ -448,10 +445,7 @@ export const SETTINGS = {
   sentinelNames: {
     flag: 'sentinel-names',
     option: 'sentinelNames',
-    type: {
-      ...valueType(checks.sentinelNames, 'names', 'string | readonly string[]'),
-      combine: checks.joinLists,
-    },
+    type: valueType(checks.sentinelNames, 'names', 'string | readonly string[]'),
     default: ['mymaster'],
     defaultText: 'mymaster',
     help: 'The master names that this node lists for Redis Sentinel clients. Separate several with commas, and give all nodes the same.',
