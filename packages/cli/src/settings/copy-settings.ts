@@ -75,7 +75,7 @@ function parseUrl(text: string): CopySettings['redis'] & Pick<CopySettings, 'dat
   const invalid = (cause: string) => new RangeError(`must be ${URL_FORM}, but ${cause}`);
   if (!/^\s*rediss?:\/\//i.test(text)) throw invalid(unseenIn(text) ?? 'it starts with neither');
   // Each of these characters ends the host, so the start of the password would be taken for the address.
-  if (/\/\/.*[/?#].*@/s.test(text) && (url === null || !/^[^@#]*(?:@[^@#]*)?[?&]\w+=[^#]*@/.test(text)))
+  if (/\/\/.*[/?#].*@/s.test(text) && (url === null || !/^[^@#]*(?:@[^@#]*)?[?&][\w.-]+=[^#]*@/.test(text)))
     throw invalid(
       'its password contains /, ? or #: percent-encode them as %2F, %3F and %23, or put the password in REDISCLI_AUTH',
     );
@@ -101,11 +101,10 @@ function databaseOf({ pathname, searchParams }: URL): number | null {
   return numbers[0] ?? null;
 }
 
-/** The warnings show no value, because a value may be a password. */
+/** The warnings repeat no text of the URL. Even the name of a parameter may be the rest of a password that contains `&` or `?`. */
 function ignoredPartsOf({ searchParams, hash, username, password }: URL): string[] {
-  const parts = [...new Set(searchParams.keys())]
-    .filter((name) => !DATABASE_PARAMETER.test(name))
-    .map((name) => `the parameter ${JSON.stringify(name)}`);
+  const hasOthers = [...searchParams.keys()].some((name) => !DATABASE_PARAMETER.test(name));
+  const parts = hasOthers ? ['every query parameter except db'] : [];
   if (hash !== '') parts.push('the text after #');
   if (username !== '' && password === '' && !process.env.REDISCLI_AUTH)
     parts.push('a user without a password');

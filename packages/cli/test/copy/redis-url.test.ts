@@ -22,9 +22,13 @@ it.each([
   expect(() => parse(url)).toThrow(new RegExp(`^(?!.*hunter).*${cause}`));
 });
 
-it('warns about the parts of a URL that it ignores', () => {
-  const { warnings } = parse('redis://cache?ssl=true&password=hunter@2#3');
-  expect(warnings.join()).toMatch(/^(?!.*hunter).*"ssl".*"password".*after #/);
+it.each([
+  ['redis://cache?ssl=true&password=hunter@2', 'query parameter'],
+  ['redis://cache?password=a&hunter', 'query parameter'],
+  ['redis://cache?client-name=ada@home', 'query parameter'],
+  ['redis://cache#hunter', 'after #'],
+])('warns about the ignored part of %s, without repeating it', (url, part) => {
+  expect(parse(url).warnings).toEqual([expect.stringMatching(`^(?!.*hunter).*${part}`)]);
 });
 
 it.each([
