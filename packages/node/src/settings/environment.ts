@@ -61,10 +61,8 @@ function intendedVariable(name: string): string | undefined {
  * `SMALTI_NODE_ID` and `SMALTI_JWKS_URL` are examples.
  */
 function adviceByWords(name: string, value: string): string | undefined {
-  // An injected variable that ends in a plain _PORT holds a URL.
-  const isTypedPort = /(?<!_SERVICE|_TCP|_UDP|_SCTP)_PORT$/.test(name) && /^\d+$/.test(value);
   if (!/^SMALTI[_.-]/.test(name) || APPLICATION_VARIABLES.includes(name)) return undefined;
-  if (INJECTED.test(name) && !isTypedPort) return undefined;
+  if (isSetByPlatform(name, value)) return undefined;
   const given = wordsOf(name).slice(1);
   const matches = knownNames().flatMap(([known, advice]) => {
     const words = wordsOf(known);
@@ -74,6 +72,12 @@ function adviceByWords(name: string, value: string): string | undefined {
     return [{ advice, score: 2 * shared + Number(words[0] === given[0]), length: words.length }];
   });
   return matches.sort((a, b) => b.score - a.score || a.length - b.length)[0]?.advice;
+}
+
+/** Returns true for the variables of a Kubernetes service or a Docker link. Only the value distinguishes some from an operator's own. */
+function isSetByPlatform(name: string, value: string): boolean {
+  if (/_SERVICE_(HOST|PORT)|_PORT_\d+_|_ENV_/.test(name)) return true;
+  return /_PORT=(tcp|udp|sctp):|_NAME=\//.test(`${name}=${value}`);
 }
 
 /** Returns every name of every setting of `smalti node`, with the way to set it. */

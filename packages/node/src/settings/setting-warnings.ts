@@ -8,6 +8,7 @@ import { doubtAboutDuration, slipIn } from './typing-hints.ts';
 const REPLACED_BY_FILE = [
   ['password', 'passwordFile'],
   ['ticketKey', 'ticketKeyFile'],
+  ['adminToken', 'adminTokenFile'],
 ] as const;
 
 /**
@@ -18,11 +19,14 @@ export function settingWarnings(source: SettingsSource, adminToken: string | nul
   const isGiven = (key: SettingKey): boolean => source.raw(key) !== undefined;
   const aboutSecret = (key: SettingKey, text: string): string[] =>
     doubtsAboutSecrets(text, 'password').map((doubt) => `${source.where(key)}: ${doubt}`);
+  // The admin commands read the token from the same variable, so it often repeats the file.
+  const repeatsToken = (key: SettingKey): boolean =>
+    key === 'adminToken' && String(source.raw(key)).trim() === adminToken;
   return [
     ...SETTING_ROWS.flatMap(([key, setting]) =>
       isGiven(key) ? (aboutDuration(source, key, setting) ?? aboutText(source, key, setting) ?? []) : [],
     ),
-    ...REPLACED_BY_FILE.filter((pair) => pair.every(isGiven)).map(
+    ...REPLACED_BY_FILE.filter((pair) => pair.every(isGiven) && !repeatsToken(pair[0])).map(
       ([key, file]) =>
         `${source.where(key)} is ignored, because ${source.where(file)} is set: the node accepts only the content of that file`,
     ),

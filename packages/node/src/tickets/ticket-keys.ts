@@ -16,6 +16,8 @@ const MIN_SECRET_BYTES = 32;
 export const MAX_KEYS = 16;
 const MIN_RSA_BITS = 2_048;
 const PEM_BLOCK = /-----BEGIN ([A-Z ]+)-----([^-]*)-----END [A-Z ]+-----/g;
+/** Matches the lines that `openssl pkcs12` and `openssl pkcs7` write before a block. */
+const PEM_ATTRIBUTE = /^(?:(?:Bag|Key) Attributes|subject=|issuer=|\s+(?:localKeyID|friendlyName):)/;
 
 type Algorithms = readonly [string, ...string[]];
 type Half = 'public' | 'private';
@@ -93,7 +95,7 @@ function pemKeysIn(text: string, half: Half, warn?: WarnOfDoubt): TicketKey[] {
   const outside = content
     .replaceAll(PEM_BLOCK, (block) => block.replaceAll(/[^\n]/g, ''))
     .replaceAll(/\\[nr]/g, '');
-  const line = outside.split('\n').findIndex((each) => /\w/.test(each)) + 1;
+  const line = outside.split('\n').findIndex((each) => /\w/.test(each) && !PEM_ATTRIBUTE.test(each)) + 1;
   if (line > 0) {
     const cause = outside.includes('-----')
       ? describePem(outside)

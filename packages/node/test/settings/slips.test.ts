@@ -70,6 +70,12 @@ describe('a node starts with a warning', () => {
       expect(await warningsOf(environment)).toEqual([expect.stringContaining(cause)]);
   });
 
+  it('for an admin token that a file replaces', async () => {
+    expect(await warningsOf({ SMALTI_TOKEN: SECRET, SMALTI_ADMIN_TOKEN_FILE: file(HEX) })).toEqual([
+      expect.stringContaining('SMALTI_TOKEN is ignored'),
+    ]);
+  });
+
   it('for a misread group key', () => {
     expect(readKeyFile(file(`${SECRET}\n${SECRET.slice(40)}`)).doubt).toContain('wrapped');
     expect(keysIn(`"${SECRET}"`).doubt).toContain('quotation marks');
@@ -117,7 +123,7 @@ describe('a node starts with a warning', () => {
 it('a node has no warning for ordinary input', async () => {
   const environment = {
     SMALTI_PASSWORD: `##########\n# May\n${HEX}\nabcd\n"quoted"\ncorrect horse\n${SECRET}\n${SECRET.toUpperCase()}`,
-    SMALTI_TICKET_KEY: `# May\n${PEM}"${PEM.replaceAll('\n', '\\n')}"`,
+    SMALTI_TICKET_KEY: `# May\nBag Attributes\n    localKeyID: 01\nsubject=CN = login\n${PEM}"${PEM.replaceAll('\n', '\\n')}"`,
     SMALTI_REPLACE_AFTER: '60ms',
     SMALTI_PROMOTE_AFTER: '200',
     SMALTI_FORGET_AFTER: '30000',
@@ -125,6 +131,11 @@ it('a node has no warning for ordinary input', async () => {
     SMALTI_HTTP_PORT: 'tcp://10.0.0.1:8001',
     SMALTI_HTTP_SERVICE_PORT: '8001',
     SMALTI_HTTP_PORT_8001_TCP_PORT: '8001',
+    SMALTI_SERVICE_PORT_HTTP_PORT: '8001',
+    SMALTI_NAME: '/app/smalti',
+    SMALTI_ENV_SMALTI_ID: 'n2',
+    SMALTI_TOKEN: SECRET,
+    SMALTI_ADMIN_TOKEN_FILE: file(`${SECRET}\n`),
     SMALTI_URLS: 'ws://n1:8001',
   };
   expect(await warningsOf(environment)).toEqual([]);
@@ -153,5 +164,7 @@ it.each([
   ['TICKET_KEY', 'passphrase', ENCRYPTED],
   ['TICKET_KEY', 'not one JSON value', `${JWK}\n${JWK}`],
 ])('the refusal of SMALTI_%s names the cause: %s', async (name, cause, value) => {
-  await expect(warningsOf({ [`SMALTI_${name}`]: value })).rejects.toThrow(cause);
+  await expect(warningsOf({ [`SMALTI_${name}`]: value })).rejects.toThrow(
+    new RegExp(`^(?!.*hunter).*${cause}`, 's'),
+  );
 });
