@@ -149,6 +149,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   /**
    * The number of write commands that this process has applied. Each write of a transaction counts, and a script counts once. The count is
    * local, like {@link writtenBytes}.
+   * @internal
    */
   get appliedWrites(): number {
     return this.#appliedWrites;
