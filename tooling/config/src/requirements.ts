@@ -55,7 +55,6 @@ const THOROUGH_RUN = {
   // The docker-compose of Debian 12 is too old for the test's `!override`.
   compose: { what: 'docker-compose', conda: 'docker-compose', isMet: () => composePath() !== undefined },
   podman: program('podman', 'podman'),
-  tini: program('tini', 'tini'),
   runc: program('runc', 'runc'),
   containerDns: {
     what: "podman's DNS for containers",

@@ -132,7 +132,9 @@ export class LocalPods implements AsyncDisposable {
       if (mount === undefined) throw new Error(`no volume is mounted at ${path}`);
       return this.#path(mount.readOnly ? mount.name : `${mount.name}-${id}`);
     };
-    return [...command, ...args.map((arg) => arg.replaceAll(/(?<==)\/\w+/g, folderOf))];
+    // Outside a container, a node would survive the SIGKILL of its init.
+    const withoutInit = command.slice(command.indexOf('--') + 1);
+    return [...withoutInit, ...args.map((arg) => arg.replaceAll(/(?<==)\/\w+/g, folderOf))];
   }
 
   #envOf(id: string, address: string): Record<string, string | undefined> {

@@ -72,7 +72,7 @@ it('three members get ready, and exit on SIGTERM', async () => {
 
 it(
   'the pods of the StatefulSet form a cluster, and a client writes through a rolling update',
-  needs('namespaces', 'dnsmasq', 'tini'),
+  needs('namespaces', 'dnsmasq'),
   async () => {
     const ids = ['smalti-0', 'smalti-1', 'smalti-2'];
     const secrets = { 'group.key': 'k'.repeat(64), 'admin.token': 't'.repeat(64) };
