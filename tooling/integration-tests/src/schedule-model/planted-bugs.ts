@@ -96,4 +96,14 @@ export const BUGS: readonly Bug[] = [
       marks: { 'sweeps-corrections': 'false' },
     },
   }),
+  ...foundBy('packages/collections/test/jobs/schedule/change-chains.test.ts', /a change causes only runs/, {
+    'interval-runs-before-start': {
+      what: 'An inherited start is no lower bound',
+      marks: { 'inherited-start': '0' },
+    },
+    'unplanned-start-is-lost': {
+      what: 'A second change loses a start that the leader has not planned',
+      marks: { 'start-spec': 'undefined' },
+    },
+  }),
 ];

@@ -8,6 +8,8 @@ import type { Interval } from './schedule-types.ts';
 const UNIT_MS: Readonly<Record<string, number>> = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1_000, ms: 1 };
 const MIN_EVERY_MS = 1_000;
 const MAX_EVERY_MS = 3_650 * 86_400_000;
+/** The process that has chosen a default start may have estimated group time this much ahead of another. */
+export const MAX_START_SKEW_MS = 500;
 
 /** A checked interval. */
 export interface IntervalSpec {
@@ -59,21 +61,23 @@ export class IntervalCalendar implements Occurrences {
   }
 
   continuing(pending: Occurrence | null | undefined, now: number): Occurrences {
+    const { everyMs } = this.#spec;
+    const after = (start: number) => new IntervalCalendar(this.#spec, start, start + everyMs);
     const hasStart = pending != null && pending[1] < 0;
-    // An interval that replaces a cron expression begins now, so the pending run has no past occurrence to move to.
-    if (!hasStart && pending != null && pending[0] > now)
-      return new IntervalCalendar(this.#spec, now, now + this.#spec.everyMs);
-    return new IntervalCalendar(
-      this.#spec,
-      /* mark: interval-keeps-start */ hasStart ? -1 - pending[1] : now,
-    );
+    if (!(/* mark: interval-keeps-start */ hasStart)) return after(now);
+    const [at, start] = [pending[0], -1 - pending[1]];
+    // Only a start that a declaration has named is an occurrence. A default start is never pending, and never ahead of the clocks.
+    if (at === start || (at < start && now < start))
+      return new IntervalCalendar(this.#spec, start, /* mark: inherited-start */ start);
+    // The interval has begun, so a start in the future means that the clocks were set back. That must not stall the schedule.
+    const intervalsAhead = start - now > MAX_START_SKEW_MS ? Math.ceil((start - now) / everyMs) : 0;
+    return after(Math.max(0, start - intervalsAhead * everyMs));
   }
 
   adopt(at: number): Occurrence {
     return [at, -1 - this.#start];
   }
 
-  /** Without `startAt`, there are also occurrences before the start, so that clocks which are set back do not stall the schedule. */
   next(after: number): Occurrence {
     const { everyMs } = this.#spec;
     return this.adopt(

@@ -11,6 +11,7 @@ import {
   type StoredScheduleRecord,
 } from '@smalti/keyspace/wire';
 import type { Occurrences } from './calendar.ts';
+import { MAX_START_SKEW_MS } from './interval.ts';
 import { parseTiming, type Timing } from './timing.ts';
 
 /* The occurrences that a process or the leader proposes to the group. Times are calendar time, unless a comment says otherwise. */
@@ -34,7 +35,7 @@ export function planFiring(
 ): FiringPlan {
   const [at, local] = pending;
   const { spec } = timing;
-  const calendar = timing.calendar.continuing(pending, at);
+  const calendar = timing.calendar.continuing(pending, now + MAX_START_SKEW_MS);
   // If `at` has run before, the group skips it, so it represents only the others that have run.
   const ranUntil = alreadyRunUntil(record, at, now);
   const after = ranUntil ?? Math.max(at, now - /* mark: schedule-grace */ spec.graceMs);
@@ -96,6 +97,17 @@ export function planChange(
   return moved === null ? upcoming : (overdue ?? moved);
 }
 
+/** Returns the start of a stored interval; null for a cron expression, and undefined for a text that is absent or unreadable. */
+function firstOccurrenceOf(spec: string | undefined): Occurrence | null | undefined {
+  if (spec === undefined) return undefined;
+  try {
+    const { isInterval, calendar } = parseTiming('', spec);
+    return isInterval ? calendar.next(-1) : null;
+  } catch {
+    return undefined;
+  }
+}
+
 /** The leader's decision about a stored schedule that is due. */
 export type StoredPlan =
   | { readonly kind: 'move'; readonly next: Occurrence | null; readonly correction: Correction }
@@ -113,9 +125,10 @@ export function planStored(
 ): StoredPlan {
   const timing = parseTiming(where, record.spec);
   const { next, createdAt, changedAt, resumedAt = 0 } = record;
+  const replaced = firstOccurrenceOf(/* mark: start-spec */ record.startSpec);
   const calendar = timing.calendar.continuing(
-    next,
-    (next === null ? createdAt : (changedAt ?? time)) - leadMs,
+    replaced === undefined ? next : replaced,
+    (next === null && replaced === undefined ? createdAt : (changedAt ?? time)) - leadMs,
   );
   const now = time - leadMs;
   const correction = correctionOf(record, leadMs, time);

@@ -53,6 +53,29 @@ describe('a declared interval', () => {
     expect(group.runs.map(Math.floor)).toEqual([2, 12, 17]);
   });
 
+  it.each(['a deploy', 'a rollback'])('does not run before the start that %s inherits', async (how) => {
+    const [group, stop] = [new Group(), new AbortController()];
+    if (how === 'a rollback') group.start({ everyMs });
+    await group.until(0.2);
+    group.start({ everyMs: HOUR_MS, startAt: MIDNIGHT + 6 * MINUTE_MS }, { signal: stop.signal });
+    await group.until(1);
+    stop.abort();
+    if (how === 'a deploy') group.start({ everyMs });
+    await group.until(8);
+    expect(group.runs).toEqual([6, 7.5]);
+  });
+
+  it('runs the overdue occurrence of the cron expression that it replaces, and then waits one interval', async () => {
+    const [group, stop] = [new Group(), new AbortController()];
+    group.start('*/2 * * * *', { signal: stop.signal });
+    await group.until(1);
+    stop.abort();
+    await group.until(5.1);
+    group.start({ everyMs }, { graceMs: HOUR_MS });
+    await group.until(7);
+    expect(group.runs).toEqual([2, expect.closeTo(6.6, 1)]);
+  });
+
   it('continues when the clocks are set back to before its default start', async () => {
     const group = new Group(6 * HOUR_MS);
     group.start({ everyMs });

@@ -54,14 +54,15 @@ const RUN_BYTES = 256;
 /** A run stores its schedule's id this often: in its header, its notes, its key's slot, and twice in the `RunLog`. */
 const ID_COPIES = 5;
 const MAX_PAGE_BYTES = 1024 * 1024;
+const INTERVAL_WITHOUT_START = /"expression":"@every \d+[a-z]+"/;
 
 /** Stores a record, and makes it due at its next occurrence, or now if that has yet to be computed. */
 function store(system: Database, queue: StoredQueue, id: string, stored: StoredScheduleRecord): void {
   // The order of the fields is fixed, so that equal records are equal bytes.
   const { revision, spec, skipAfterMs, next, last, lastRun, leadMs, ranUntil, createdAt, changedAt } = stored;
   const fields = { revision, spec, skipAfterMs, next, last, lastRun, leadMs, ranUntil, createdAt, changedAt };
-  const { isPaused, resumedAt } = stored;
-  queue.part('timetable').set(id, JSON.stringify({ ...fields, isPaused, resumedAt }));
+  const { isPaused, resumedAt, startSpec } = stored;
+  queue.part('timetable').set(id, JSON.stringify({ ...fields, isPaused, resumedAt, startSpec }));
   setDue(system, queue.name, id, changedAt === undefined ? firingTimeOf(stored) : calendarTime(system));
 }
 
@@ -84,6 +85,12 @@ function faultOf({ id, spec, extras, payload }: ValueOf<typeof setting>): KvErro
   if (!isValidSpec(spec)) return INVALID_SPEC;
   if (extras.priority > MAX_PRIORITY) return PRIORITY_TOO_HIGH;
   return payload.length > MAX_SCHEDULE_VALUE_BYTES ? VALUE_TOO_LONG : null;
+}
+
+/** An interval inherits its start through `next`. Returns the declaration to keep instead, if `next` does not reflect it yet. */
+function startSpecAfter(before: StoredScheduleRecord | null, spec: string): string | undefined {
+  if (before?.changedAt === undefined || !INTERVAL_WITHOUT_START.test(spec)) return undefined;
+  return INTERVAL_WITHOUT_START.test(before.spec) ? before.startSpec : before.spec;
 }
 
 /** Returns false if the schedule is already stored like this. */
@@ -109,6 +116,7 @@ function set(system: Database, queue: StoredQueue, given: ValueOf<typeof setting
     spec,
     skipAfterMs,
     changedAt: time,
+    startSpec: system.version >= 7 ? startSpecAfter(before, spec) : undefined,
   });
   return true;
 }
@@ -209,7 +217,12 @@ function runMove(system: Database, leadMs: number, { name, id, revision, next }:
   } else if (next === null || next[0] > correction.after) {
     const isTaken = isChange || (next !== null && (found.next === null || next[0] < found.next[0]));
     const moved = { ...corrected(found, correction), next: isTaken ? next : found.next };
-    store(system, new StoredQueue(system, name), id, { ...moved, leadMs, changedAt: undefined });
+    store(system, new StoredQueue(system, name), id, {
+      ...moved,
+      leadMs,
+      changedAt: undefined,
+      startSpec: undefined,
+    });
   }
 }
 

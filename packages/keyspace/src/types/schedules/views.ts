@@ -44,6 +44,11 @@ export interface StoredScheduleRecord extends ScheduleRecord {
   readonly isPaused?: true | undefined;
   /** The group time at which the last pause ended. */
   readonly resumedAt?: number | undefined;
+  /**
+   * The declaration that decides the start of an interval which names none, if it was replaced before the leader had computed `next` for it.
+   * It exists from machine version 7, and only together with `changedAt`.
+   */
+  readonly startSpec?: string | undefined;
 }
 
 /** The policy for an occurrence while an earlier run has not ended: it waits, it gets no job, or it replaces the runs that wait. */
