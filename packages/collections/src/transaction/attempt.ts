@@ -222,6 +222,9 @@ function writing(what: string, steps: KvStep[], client: Backend): Backend {
   const { logger } = client;
   return only<RemoteBackend>(what, {
     logger,
+    clock: client.clock,
+    time: () => client.time(),
+    leadMs: () => client.leadMs?.() ?? 0,
     machineVersion: () => client.machineVersion?.() ?? 0,
     // Steps are not downgraded to an older state machine version here. The whole transaction is downgraded when it is sent.
     downgrades: true,

@@ -163,3 +163,29 @@ describe('the input of a queue', () => {
     expect(warnings).toEqual([]);
   });
 });
+
+describe('a deadline that passes before its job is due', () => {
+  it.each<[string, (inMinutes: (count: number) => Date) => object, RegExp]>([
+    ['runAt', (at) => ({ runAt: at(120), startWithinMs: MINUTE }), /startWithinMs \(60000\).* runAt \(1970/],
+    ['delayMs', (at) => ({ delayMs: 2 * MINUTE, startBy: at(1) }), /startBy \(1970.* delayMs \(120000\)/],
+    [
+      'debounceMs',
+      (at) => ({ debounceMs: 2 * MINUTE, dedupKey: String, startBy: at(1) }),
+      /before debounceMs/,
+    ],
+    ['no delay', (at) => ({ startBy: at(-1) }), /startBy \(.*\) has passed/],
+    ['neither a past runAt', (at) => ({ runAt: at(-5), startWithinMs: MINUTE }), /^$/],
+    ['nor a short delay', (at) => ({ delayMs: MINUTE, startBy: at(2) }), /^$/],
+  ])('is logged by every kind of put, in calendar time, with %s', async (_, optionsAt, warning) => {
+    const { sim, bench, a, b, c } = three();
+    bench.setLead(5 * MINUTE);
+    await sim.complete(Promise.all([a, b, c].map(({ collections }) => collections.cell('c').set(1))));
+    const options = optionsAt((count) => new Date(bench.time + (count - 5) * MINUTE));
+    await sim.complete(a.collections.queue('q').put(1, options));
+    await sim.complete(b.collections.queue('q').putAll([2, 3], options));
+    await sim.complete(
+      c.collections.transaction((tx) => void tx.on(c.collections.queue('q')).put(4, options)),
+    );
+    for (const process of [a, b, c]) expect(warningsOf(process)).toMatch(warning);
+  });
+});

@@ -14,7 +14,7 @@ import { toStored } from '../../calls/stored-text.ts';
 import { warnOfAccidentalKey, warnOnce } from '../../calls/warnings.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import { Batch, runReferenceOf } from './batch.ts';
-import { warnOfCappedBackoff, warnOfTimestamp } from './ineffective-options.ts';
+import { warnOfCappedBackoff, warnOfEarlyDeadline, warnOfTimestamp } from './ineffective-options.ts';
 import {
   type JobKey,
   type JobOptions,
@@ -28,13 +28,13 @@ import type { JobTracing } from './tracing.ts';
 
 /** The result of `put`. `changed` is false for a duplicate, and true if `debounceMs` has replaced the value of a job. */
 export interface PutResult extends Changed {
-  /** The id of the job, or of the earlier job that it duplicates. It is null only during a rolling upgrade from state machine version 3. */
+  /** The id of the job, or of the earlier job that it duplicates. It is null only during a rolling upgrade from state machine version 3, or if its batch was cancelled. */
   readonly id: string | null;
 }
 
 /** The result of `putAll`. `changed` is true if at least one job was added. */
 export interface PutAllResult extends Changed {
-  /** One id for each value, as in {@link PutResult}. It is null only during a rolling upgrade from state machine version 3. */
+  /** One id for each value, as in {@link PutResult}. It is null only during a rolling upgrade from state machine version 3, or if their batch was cancelled. */
   readonly ids: readonly string[] | null;
   /** The positions of the values that were not added, because an earlier job or an earlier value of this call holds their `dedupKey`. */
   readonly duplicates: readonly number[];
@@ -194,6 +194,7 @@ function linkedFieldsOf<V>(at: StoredKey, options: PutOptions<V>, delayMs: numbe
   const startBy = options.startBy === undefined ? null : runAtOf(where, options.startBy, 'startBy');
   if (startBy !== null && runAt !== null && startBy <= runAt)
     throw badOption(where, 'startBy', options.startBy, 'later than runAt');
+  warnOfEarlyDeadline(at, { delayMs, runAt, startWithin, startBy }, options.debounceMs !== undefined);
   return {
     op: 'putlinked',
     batch,
