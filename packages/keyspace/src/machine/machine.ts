@@ -165,6 +165,15 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return new StoredQueue(this.#database.system, name).part('running').content?.at(0)?.[0] === id;
   }
 
+  /** Returns true if the job has recorded steps, and was put before all other running jobs of its queue that have some. */
+  isOldestWithSteps({ name, id }: HeldJob): boolean {
+    const queue = new StoredQueue(this.#database.system, name);
+    const hasSteps = (job: string): boolean => queue.notesOf(job).steps !== undefined;
+    if (!hasSteps(id)) return false;
+    for (const [each] of queue.part('running').content?.walk(0) ?? []) if (hasSteps(each)) return each === id;
+    return false;
+  }
+
   /** The bytes that commands have used of their memory allowances so far: see {@link KvLimits}. */
   get spentBytes(): number {
     return spentBytes(this.#database);

@@ -18,7 +18,7 @@ import { isKeyspace } from '../machine/node-machine.ts';
 import { memoryAdvice, memoryTrouble, UNSHARED_FRACTION } from '../service/kv-memory.ts';
 import type { NodeService } from '../service/node-service.ts';
 import { type CommandRules, rulesOf } from './command-rules.ts';
-import { type Draw, Reserve } from './reserve.ts';
+import { type Caller, type Draw, Reserve } from './reserve.ts';
 
 /**
  * A write may exceed the free memory by this much. Small writes can then fill a voter's memory completely, so its status reports that it
@@ -133,10 +133,7 @@ export class Gateway<Command = KvCommand> {
     const reserveLeft =
       reserve === undefined
         ? Number.POSITIVE_INFINITY
-        : this.#reserve.leftFor(this.#leadsSteps(command as KvCommand) ? 'limited' : reserve.kind, {
-            isLimited,
-            freeBytes: free,
-          });
+        : this.#reserveLeft(command as KvCommand, reserve, { isLimited, freeBytes: free });
     const fits = this.#fits(demands, free) && (reserve?.bytes ?? 0) <= reserveLeft;
     const draw = fits
       ? reserve && ({ by: 'operation', bytes: reserve.bytes } as const)
@@ -247,12 +244,15 @@ export class Gateway<Command = KvCommand> {
   }
 
   /**
-   * Returns true for a step of a queue's oldest running job, which gets a larger share of the reserve. Half-finished jobs could otherwise
-   * use up the share of steps, and none could finish and free its memory.
+   * Returns the bytes that a command may add with its share of the reserve. The steps of a queue's oldest jobs get a larger share.
+   * Half-finished jobs could otherwise use up the share of steps, and none could finish and free its memory.
    */
-  #leadsSteps(command: KvCommand): boolean {
+  #reserveLeft(command: KvCommand, { kind, bytes }: NonNullable<Demands['reserve']>, caller: Caller): number {
     const { machine } = this.#deps;
-    return isKeyspace(machine) && command.op === 'savestep' && machine.isOldestRunning(command);
+    const left = this.#reserve.leftFor(kind, caller);
+    if (bytes <= left || !isKeyspace(machine) || command.op !== 'savestep') return left;
+    if (machine.isOldestWithSteps(command)) return this.#reserve.leftFor('limited', caller);
+    return machine.isOldestRunning(command) ? this.#reserve.leftFor('firstStep', caller) : left;
   }
 
   /** Returns true if the free memory, less that of the commands in flight, is enough for a command's arguments. */

@@ -16,10 +16,10 @@ const RESERVE_SHARE = 1 / 16;
 const MIN_RESERVE_BYTES = 4 * 1024 * 1024;
 
 /**
- * A row of the operation table names the first five kinds. The others are transactions: a `completing` one completes a job, and a
- * `shrinking` one has not grown the state in a dry run.
+ * A row of the operation table names the first five kinds. A `firstStep` is the first record of a queue's oldest running job. The others are
+ * transactions: a `completing` one completes a job, and a `shrinking` one has not grown the state in a dry run.
  */
-type Kind = NonNullable<Demands['reserve']>['kind'] | 'completing' | 'shrinking';
+type Kind = NonNullable<Demands['reserve']>['kind'] | 'firstStep' | 'completing' | 'shrinking';
 
 /** The share of the reserve that each kind of command may use. */
 const SHARES: Readonly<Record<Kind, number>> = {
@@ -28,6 +28,8 @@ const SHARES: Readonly<Record<Kind, number>> = {
   steps: 3 / 8,
   limited: 1 / 2,
   draining: 1,
+  // This exceeds `steps` by one result of the largest size with its overhead, and leaves the rest of `limited` to half-finished jobs.
+  firstStep: 7 / 16 + 1 / 1024,
   completing: 1 / 2,
   shrinking: 3 / 4,
 };
