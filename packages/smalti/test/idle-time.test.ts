@@ -182,6 +182,43 @@ it('skips no time while a call waits for its default timeout', async () => {
   expect(cluster.now - began).toBeLessThan(3 * MINUTE);
 });
 
+describe("a skip does not stretch a worker's wait of one lease", () => {
+  it.each(['a throw', 'giveBack'])('for a long step after %s', async (how) => {
+    await using test = await start({ nodes: 1 });
+    const { cluster } = test;
+    const [queue, starts] = [cluster.node('n1').queue('videos'), [] as number[]];
+    void queue.work(async (job) => {
+      if (starts.push(cluster.now) > 1) return;
+      const encode = job.step('encode', () => cluster.sleep(10 * MINUTE));
+      await Promise.race([
+        encode,
+        how === 'giveBack' ? job.giveBack(SECOND) : Promise.reject(new Error('busy')),
+      ]);
+    });
+    await queue.put('video', { backoff: SECOND });
+    await cluster.advance(12 * MINUTE);
+    expect((Number(starts[1]) - Number(starts[0])) / SECOND).toBeCloseTo(31, 0);
+  });
+
+  it('beside a job that keeps losing its lease', async () => {
+    await using test = await start({ nodes: 1 });
+    const { cluster } = test;
+    const [queue, starts] = [cluster.node('n1').queue('videos', { maxLostLeases: 2 }), [] as number[]];
+    await queue.put('suspect');
+    await queue.take();
+    await cluster.advance(MINUTE);
+    void queue.work(
+      async (job) => {
+        starts.push(cluster.now);
+        if (job.value === 'suspect') await Promise.all([queue.put('other'), cluster.sleep(10 * MINUTE)]);
+      },
+      { concurrency: 2 },
+    );
+    await cluster.advance(12 * MINUTE);
+    expect((Number(starts[1]) - Number(starts[0])) / SECOND).toBeCloseTo(30, 0);
+  });
+});
+
 /** Runs a story in which the seed chooses who does what and when, and returns the time of each thing that happened. */
 async function story(seed: number, skipIdleTime: boolean): Promise<Map<string, number>> {
   await using test = await start({ seed, skipIdleTime });

@@ -1,6 +1,9 @@
-import { expect, it } from 'vitest';
-import type { Job } from '../../src/index.ts';
-import { later, type Process, pause, three } from '../locks/lock-bench.ts';
+import { SmaltiError } from '@smalti/core';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
+import { type Job, UnrecoverableError } from '../../src/index.ts';
+import { later, type Process, pause, three, untilAborted, warningsOf } from '../locks/lock-bench.ts';
+
+const down = () => Promise.reject(new Error('down'));
 
 type Handler = (job: Job<string>, effect: <T>(value: T) => T, worker: Process) => unknown;
 
@@ -17,7 +20,7 @@ async function work(handler: Handler, options = {}, version = 6) {
   };
   void later(b.collections.queue<string>('q').work((job) => handler(job, effect, b)));
   await sim.runFor(60_000);
-  return { sim, queue, id, effects, status: await sim.complete(queue.status(id)) };
+  return { sim, bench, b, queue, id, effects, status: await sim.complete(queue.status(id)) };
 }
 
 it('a step runs once through failures, giveBack and a requeue, and returns the same JSON each time', async () => {
@@ -92,11 +95,6 @@ it('no step starts after the time limit, but the running one is recorded', async
   expect([effects, status?.state]).toEqual([[200, 2], 'completed']);
 });
 
-it('a step does not run before machine version 6 is active', async () => {
-  const { effects, status } = await work((job, effect) => job.step('s', () => effect(1)), {}, 5);
-  expect([effects, status?.reason]).toEqual([[], expect.stringContaining('needs version 6')]);
-});
-
 it('a debounced put that replaces the job drops its steps', async () => {
   const { sim, queue, id, effects } = await work(
     async (job, effect) => {
@@ -161,12 +159,258 @@ it('retry waits for a step whose sibling cannot be recorded', async () => {
   expect([effects, status?.state]).toEqual([[500], 'dead']);
 });
 
-it('retry waits for the fallback of two steps that fail together', async () => {
+it('retry waits for the fallback of the first of two steps that fail together', async () => {
   const { effects } = await work(async (job, effect, worker) => {
     const connection = Promise.reject(new Error('no connection'));
     const fallback = () => job.step('fallback', () => pause(worker, effect(500)));
-    const steps = [job.step('a', () => connection), job.step('b', () => connection).catch(fallback)];
+    const steps = [job.step('a', () => connection).catch(fallback), job.step('b', () => connection)];
     await Promise.all(steps).catch(() => job.retry(1_000));
   });
   expect(effects).toEqual([500]);
+});
+
+describe('the end of an attempt', () => {
+  type End = (job: Job<string>, worker: Process, stop: AbortController) => unknown;
+  const ENDS: Record<string, End> = {
+    'a step that throws': (job) => job.step('failing', down),
+    'a plain throw': down,
+    'an UnrecoverableError': () => Promise.reject(new UnrecoverableError('down')),
+    'a refusal': () => Promise.reject(new SmaltiError('OFFLINE', 'down')),
+    retry: (job) => job.retry(),
+    giveBack: (job) => job.giveBack(),
+    'the time limit': (job) => untilAborted(job),
+    'a cancellation': (job, { collections }) => collections.queue('q').cancel(job.id, { running: true }),
+    'a stop of the worker': (_, __, stop) => {
+      stop.abort();
+      stop.signal.throwIfAborted();
+    },
+  };
+  const MOMENTS = [
+    { moment: 'before its first step', atMs: 50, started: [] },
+    { moment: 'in a step', atMs: 150, started: ['reserve'] },
+    { moment: 'between steps', atMs: 250, started: ['reserve'] },
+  ];
+
+  it.each(Object.entries(ENDS).flatMap(([how, end]) => MOMENTS.map((each) => ({ how, end, ...each }))))(
+    'by $how starts no step of a branch that is $moment, and repeats none',
+    async ({ how, end, atMs, started }) => {
+      const { sim, b } = three();
+      const [queue, stop] = [b.collections.queue<string>('q'), new AbortController()];
+      const attempts: string[][] = [];
+      const handler = (job: Job<string>) => {
+        const effects: string[] = [];
+        const isFirst = attempts.push(effects) === 1;
+        const step = (name: string, ms: number) =>
+          job.step(name, () => {
+            effects.push(name);
+            return pause(b, isFirst ? ms : 0);
+          });
+        const pay = async () => {
+          for (const name of ['reserve', 'charge'])
+            await pause(b, isFirst ? 100 : 0).then(() => step(name, 100));
+        };
+        return Promise.all([
+          step('long', 350),
+          pay(),
+          isFirst && pause(b, atMs).then(() => end(job, b, stop)),
+        ]);
+      };
+      const { id } = await sim.complete(
+        queue.put('job', how === 'the time limit' ? { timeLimitMs: atMs } : {}),
+      );
+      void later(queue.work(handler, { signal: stop.signal }).then(() => queue.work(handler)));
+      await sim.runFor(3_000);
+      await sim.complete(queue.retry(id));
+      await sim.runFor(1_000);
+      expect(attempts[0]).toEqual(['long', ...started]);
+      expect(attempts.flat()).toEqual(how === 'a cancellation' ? attempts[0] : ['long', 'reserve', 'charge']);
+    },
+  );
+
+  describe.each(['Node.js', 'a browser'])('in %s', (host) => {
+    beforeEach(() => {
+      if (host === 'Node.js') return;
+      const spy = vi.spyOn(process, 'getBuiltinModule').mockReturnValue(undefined);
+      return () => spy.mockRestore();
+    });
+
+    it.each(['throw', 'retry'])('by %s lets a running step call its nested steps', async (how) => {
+      const { effects } = await work(async (job, effect, worker) => {
+        const pay = job.step('pay', async () => {
+          await pause(worker, effect(500));
+          await job.step('receipt', () => effect('receipt'));
+        });
+        await Promise.all([pay, job.step('notify', down)]).catch(how === 'throw' ? down : () => job.retry());
+      });
+      expect(effects).toEqual([500, 'receipt']);
+    });
+
+    it('by a step that has awaited something is prompt, and that step runs again', async () => {
+      let runs = 0;
+      const { effects } = await work((job, effect, worker) =>
+        job.step('poll', async () => {
+          effect(worker.node.clock.now());
+          await pause(worker, 10);
+          if (++runs === 1) await job.giveBack();
+        }),
+      );
+      expect(Number(effects[1]) - Number(effects[0])).toBeLessThan(100);
+    });
+  });
+
+  it('by two parallel steps waits only for the third, and records neither them nor an enclosing step', async () => {
+    const starts: number[] = [];
+    const { effects } = await work((job, effect, worker) => {
+      const isFirst = starts.push(worker.node.clock.now()) === 1;
+      const back = (ms: number) =>
+        pause(worker, effect(ms)).then(() => (isFirst ? job.giveBack() : undefined));
+      return Promise.all([
+        job.step('not awaiting', () =>
+          pause(worker, effect(10)).then(() => void (isFirst && job.giveBack())),
+        ),
+        job.step('outer', () => job.step('inner', () => back(20))),
+        job.step('slow', () => pause(worker, effect(500))),
+      ]);
+    });
+    expect(effects).toEqual([10, 20, 500, 10, 20]);
+    expect(Number(starts[1]) - Number(starts[0])).toBeLessThan(600);
+  });
+
+  it.each([
+    [500, 'first'],
+    [60_000, 'second'],
+  ])('of a job from take keeps its lease beside a step of %i ms', async (ms, result) => {
+    const { sim, b } = three();
+    const queue = b.collections.queue<string>('q', { leaseMs: 9_000 });
+    await sim.complete(queue.put('job'));
+    const job = (await sim.complete(queue.take())) as Job<string>;
+    void later(job.step('s', () => pause(b, ms).then(() => 'first')));
+    await sim.complete(job.giveBack());
+    expect(job.lost).toBe(false);
+    const again = (await sim.complete(queue.take())) as Job<string>;
+    expect(await sim.complete(again.step('s', () => 'second'))).toBe(result);
+  });
+});
+
+describe('a race keeps its winner', () => {
+  type Ask = (name: string, ms: number) => Promise<string>;
+  const wrapped = async (result: Promise<string>, depth: number): Promise<string> =>
+    depth === 0 ? result : await wrapped(result, depth - 1);
+
+  it.each<[string, (ask: Ask, job: Job<string>, worker: Process) => Promise<unknown>]>([
+    ['among three', (ask) => Promise.race([ask('slow', 300), ask('fast', 100), ask('middle', 200)])],
+    [
+      'with Promise.any',
+      (ask, job) => Promise.any([job.step('x', down), ask('slow', 300), ask('fast', 100)]),
+    ],
+    [
+      'if that takes two steps',
+      (ask) => Promise.race([ask('slow', 300), ask('a', 9).then(() => ask('fast', 9))]),
+    ],
+    ['behind ten awaits', (ask) => Promise.race([ask('slow', 101), wrapped(ask('fast', 100), 10)])],
+    [
+      'if an unrecorded loser returns at once',
+      (ask, job) => Promise.race([ask('slow', job.attempt === 1 ? 1e6 : 0), ask('fast', 100)]),
+    ],
+    [
+      'if an unrecorded loser throws at once',
+      (ask, job, worker) =>
+        Promise.race([
+          job.step('slow', () => (job.attempt === 1 ? pause(worker, 300).then(down) : down())),
+          ask('fast', 100),
+        ]),
+    ],
+    [
+      'if the retry skips a recorded step',
+      async (ask, job) => {
+        if (job.attempt === 1) await ask('skipped', 1);
+        return Promise.race([ask('slow', 300), ask('fast', 100)]);
+      },
+    ],
+    [
+      'if the reply to its record is lost',
+      (ask, _, worker) => {
+        worker.intercept = ({ op }, send) => {
+          if (op !== 'savestep') return send();
+          worker.intercept = null;
+          return send().then(() => Promise.reject(new SmaltiError('UNKNOWN_OUTCOME', 'lost')));
+        };
+        return Promise.race([ask('slow', 120), ask('fast', 100)]);
+      },
+    ],
+  ])('%s, through failures, giveBack and a requeue', async (_, race) => {
+    let runs = 0;
+    const { sim, queue, id, effects } = await work(async (job, effect, worker) => {
+      const ask: Ask = (name, ms) => job.step(name, () => pause(worker, ms).then(() => name));
+      effect(await race(ask, job, worker));
+      if (++runs < 5) await (runs === 2 ? job.giveBack() : down());
+    });
+    await sim.complete(queue.retry(id));
+    await sim.runFor(1_000);
+    expect(effects).toEqual(Array(5).fill('fast'));
+  });
+});
+
+describe('a refusal for the machine version', () => {
+  it.each<[string, Handler]>([
+    ['throws another error', () => down()],
+    ['returns', () => {}],
+    ['throws an UnrecoverableError', () => Promise.reject(new UnrecoverableError('down'))],
+    ['compensates', (job, effect) => job.step('cancel', () => effect('cancelled'))],
+    ['calls done', (job) => job.done()],
+    ['calls tx.done', (job, _, { collections }) => collections.transaction((tx) => tx.done(job))],
+  ])(
+    'costs no attempt if the handler %s, although the job cannot be given back at once',
+    async (_, react) => {
+      const { sim, bench, b, queue, id, effects } = await work(
+        async (job, effect, worker) => {
+          worker.fails = 'OFFLINE';
+          const [first, second] = [job.step('a', () => effect('a')), job.step('b', () => effect('b'))];
+          worker.fails = null;
+          try {
+            await first;
+            await second;
+          } catch {
+            await pause(worker, 10);
+            await react(job, effect, worker);
+          }
+        },
+        { attempts: 1 },
+        5,
+      );
+      expect(effects).toEqual([]);
+      bench.version = 6;
+      await sim.runFor(11_000);
+      expect(effects).toEqual(['a', 'b']);
+      expect(await sim.complete(queue.status(id))).toMatchObject({ state: 'completed', attempts: 1 });
+      expect(warningsOf(b)).toContain('Finish the upgrade');
+      expect(warningsOf(b)).not.toMatch(/has failed|threw/);
+    },
+  );
+
+  const refuse = (text = 'x needs version 7 of the state machine') =>
+    Promise.reject(new SmaltiError('REJECTED', text));
+
+  it.each<[string, Handler, string]>([
+    ['is free inside a step', (job) => job.step('s', () => refuse()), 'delayed'],
+    ['counts outside of steps', () => refuse(), 'dead'],
+    [
+      'is not mistaken for a similar text',
+      (job) => job.step('s', () => refuse('it needs version 2')),
+      'dead',
+    ],
+  ])('%s', async (_, handler, state) => {
+    expect((await work(handler, { attempts: 1 })).status?.state).toBe(state);
+  });
+
+  it('of a record does not repeat the effect', async () => {
+    const { effects, status } = await work((job, effect, worker) => {
+      worker.intercept = () => {
+        worker.intercept = null;
+        return refuse();
+      };
+      return job.step('s', () => effect('paid'));
+    });
+    expect([effects, status?.state]).toEqual([['paid'], 'completed']);
+  });
 });

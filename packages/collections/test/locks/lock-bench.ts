@@ -25,6 +25,8 @@ export interface Process {
   isCut: boolean;
   /** If set, the process's calls fail immediately with this code. */
   fails: ErrorCode | null;
+  /** If set, it receives each command of the process, and may refuse it or lose its reply. */
+  intercept: (<T>(command: KvCommand, send: () => Promise<T>) => Promise<T>) | null;
   /** Abort this to make the process leave the group. */
   readonly end: AbortController;
   /** The one-way latency between this process and the group, in milliseconds. */
@@ -72,6 +74,7 @@ export class LockBench {
       node: this.sim.node(name),
       isCut: false,
       fails: null,
+      intercept: null as Process['intercept'],
       end: new AbortController(),
       wayMs: ONE_WAY_MS,
       backlogMs: 0,
@@ -88,8 +91,11 @@ export class LockBench {
     const chosen = backend.of(member);
     const collections = new backend.Collections({
       ...chosen,
-      execute: (command, options) =>
-        process.fails === null ? chosen.execute(command, options) : Promise.reject(errorOf(process.fails)),
+      execute: (command, options) => {
+        if (process.fails !== null) return Promise.reject(errorOf(process.fails));
+        const send = () => chosen.execute(command, options);
+        return process.intercept?.(command, send) ?? send();
+      },
       time: () => (process.knowsTime ? chosen.time() : null),
     });
     return Object.assign(process, { collections });

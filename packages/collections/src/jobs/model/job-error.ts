@@ -23,7 +23,7 @@ export interface Failure {
   readonly error: JobError | undefined;
   /** True if the job must not be retried. */
   readonly isUnrecoverable: boolean;
-  /** Set if the attempt failed only because the group lacked memory or a quorum. The attempt is then not counted. */
+  /** Set if the attempt failed only because the group lacked memory, a quorum, or the machine version for a step. The attempt is then not counted. */
   readonly refusal?: SmaltiError | undefined;
 }
 
@@ -35,6 +35,9 @@ const MAX_NESTED_ERRORS = 7;
 
 /** The errors of a call that found no leader, or whose leader lost its majority. A client drops its link to a node without a leader. */
 const NO_QUORUM_CODES: readonly ErrorCode[] = ['OFFLINE', 'OVERTAKEN', 'UNKNOWN_OUTCOME', 'LINK_LOST'];
+
+/** The refusals for the machine version that the effects of steps have thrown. Elsewhere in a handler, such a refusal is a failure. */
+const refusedInSteps = new WeakSet<SmaltiError>();
 
 /** Describes any thrown value. It never throws, even for a revoked proxy, a throwing getter or a circular cause. */
 export function failureOf(thrown: unknown): Failure {
@@ -66,11 +69,30 @@ export function isInterruption(thrown: unknown, reason: unknown): boolean {
   return false;
 }
 
-/** Returns the error, or the first of its causes, with which the group has refused a call for lack of memory or of a quorum. */
+/** Returns true if a call was refused because its machine version is not active. Released nodes state that only in the message. */
+export function lacksVersion(error: unknown): boolean {
+  return (
+    error instanceof SmaltiError &&
+    error.code === 'REJECTED' &&
+    / needs version \d+ of the state machine/.test(error.message)
+  );
+}
+
+/** Records that the effect of a step has thrown, so that a refusal for the machine version costs no attempt. */
+export function noteStepError(thrown: unknown): void {
+  const refusal = findCause(thrown, lacksVersion);
+  if (refusal !== undefined) refusedInSteps.add(refusal);
+}
+
+/** Returns the error, or the first of its causes, that is a refusal: see {@link Failure.refusal}. */
 export function refusalIn(thrown: unknown): SmaltiError | undefined {
+  return findCause(thrown, (error) => isRefusal(error) || refusedInSteps.has(error));
+}
+
+function findCause(thrown: unknown, matches: (error: SmaltiError) => boolean): SmaltiError | undefined {
   let error = thrown;
   for (let depth = 0; depth <= MAX_NESTED_ERRORS && error != null; depth++, error = field(error, 'cause'))
-    if (attempt(() => error instanceof SmaltiError && isRefusal(error), false)) return error as SmaltiError;
+    if (attempt(() => error instanceof SmaltiError && matches(error), false)) return error as SmaltiError;
   return undefined;
 }
 

@@ -1,4 +1,4 @@
-import { type OptionNames, SmaltiError } from '@smalti/core';
+import type { OptionNames } from '@smalti/core';
 import type { KvPlainCommand, KvResult } from '@smalti/keyspace/wire';
 import { CALL_OPTIONS, type CallOptions } from '../../calls/call-options.ts';
 import { badOption, readOptions, toBoolean, toNumber } from '../../calls/option-checks.ts';
@@ -7,6 +7,7 @@ import type { StoredKey } from '../../keys/stored-key.ts';
 import { type RateLimit, rateLimitOf } from '../../rate-limits/rate-limit.ts';
 import { Deadline } from '../../waiting/deadline.ts';
 import { warnOfTimestamp } from './ineffective-options.ts';
+import { lacksVersion } from './job-error.ts';
 import { MAX_COUNT, milliseconds, RESEND_DELAY_MS } from './job-options.ts';
 
 /** Limits that apply to all workers of a queue together. They are stored in the group, and a limit that is not given keeps its value. */
@@ -187,9 +188,7 @@ export async function sendUntilApplied(
       const command = build();
       return (await at.execute(command instanceof Promise ? await command : command, options)).result;
     } catch (error) {
-      const lacksVersion =
-        error instanceof SmaltiError && error.code === 'REJECTED' && / needs version \d/.test(error.message);
-      if (isFinal(error) && !lacksVersion) throw error;
+      if (isFinal(error) && !lacksVersion(error)) throw error;
       if (!isLogged)
         at.client.logger.warn(`${at.where}: could not ${what}, and will retry: ${(error as Error).message}`);
       await new Deadline(at.client.clock, options, String).wait(RESEND_DELAY_MS);

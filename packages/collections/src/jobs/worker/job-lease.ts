@@ -19,6 +19,7 @@ import { hasVersion5 } from '../model/queue-state.ts';
 import type { Cancellations } from './cancellations.ts';
 import type { Completions } from './completions.ts';
 import { noteRefusal } from './refusals.ts';
+import type { Slots } from './slots.ts';
 
 type How = Extract<KvPlainCommand, { readonly op: 'settle' }>['how'];
 
@@ -41,7 +42,17 @@ export class JobLease {
   /** Why the attempt has failed, once {@link fail} was called. */
   failure: Failure | undefined;
   /** The attempt's steps, once the handler has used one. */
-  steps: { readonly isRunning: boolean; settled(): Promise<void> } | undefined;
+  steps:
+    | {
+        readonly isRunning: boolean;
+        readonly isRecording: boolean;
+        settled(effectsMs: number): Promise<void>;
+      }
+    | undefined;
+  /** The slots of the worker that runs the job and renews its lease; undefined for a job from `take`. */
+  slots: Slots | undefined;
+  /** True once the handler has thrown or {@link fail} was called, even if the group does not know that yet. */
+  hasFailed = false;
   /** True once the group has confirmed the job's completion by {@link done} or by a transaction. */
   isCompleted = false;
   readonly #shutdown: Shutdown;
@@ -68,6 +79,8 @@ export class JobLease {
   #end: Promise<void> | null = null;
   /** Set once it is certain that the job no longer belongs to this worker. */
   #refusal: SmaltiError | null = null;
+  /** Set by {@link turnAway}. Its `send` replaces every other outcome. */
+  #turnedAway: { readonly refusal: SmaltiError; readonly send: () => Promise<void> } | null = null;
 
   /** @param sentAt the local time just before the job was requested. The lease is measured from this time. */
   constructor(
@@ -130,6 +143,15 @@ export class JobLease {
     return this.#end !== null;
   }
 
+  get isTurnedAway(): boolean {
+    return this.#turnedAway !== null;
+  }
+
+  /** The time until the lease ends, unless it is extended. */
+  get leftMs(): number {
+    return this.#until - this.at.client.clock.now();
+  }
+
   get isLost(): boolean {
     return this.#lostReason !== undefined || this.at.client.clock.now() >= this.#until;
   }
@@ -139,10 +161,12 @@ export class JobLease {
     return this.job.attempt - 1 - this.job.lostLeases;
   }
 
-  /** Throws if the attempt has ended, or if another worker may have the job. */
-  checkHeld(): void {
-    if (this.isEnded || this.isLost)
-      throw this.#lostReason ?? this.#notMine(this.isEnded ? 'its attempt has ended' : 'its lease expired');
+  /** Throws if the attempt has failed or ended, or if another worker may have the job. */
+  checkActive(): void {
+    if (this.#turnedAway !== null) throw this.#turnedAway.refusal;
+    const isOver = this.isEnded || /* mark: attempt-has-failed */ this.hasFailed;
+    if (isOver || this.isLost)
+      throw this.#lostReason ?? this.#notMine(isOver ? 'its attempt has ended' : 'its lease expired');
   }
 
   /** Keeps the lease extended while `work` runs. `work` must end the job. */
@@ -192,6 +216,7 @@ export class JobLease {
    * is done.
    */
   completion(result: unknown): KvPlainCommand {
+    if (this.#turnedAway !== null) throw this.#turnedAway.refusal;
     const { id, token, extras } = this.job;
     if (extras.keepResultMs === 0) return this.command('done');
     try {
@@ -212,10 +237,9 @@ export class JobLease {
   fail(delayMs: number, failure: Failure, options: CallOptions, ready?: Promise<void>): Promise<void> {
     const { refusal } = failure;
     this.failure ??= failure;
-    if (refusal !== undefined && /* mark: refusal-is-free */ !this.isEnded) {
-      const back = this.command('back', Math.max(delayMs, noteRefusal(this.at, refusal, this.#takenAt)));
-      return this.#settle(() => this.send(back, options), ready);
-    }
+    this.hasFailed = true;
+    if (refusal !== undefined && /* mark: refusal-is-free */ !this.isEnded)
+      return this.#settle(this.#backAfter(refusal, delayMs, options), ready);
     const isLast =
       /* mark: is-unrecoverable */ failure.isUnrecoverable || this.failures + 1 >= this.terms.attempts;
     const reason = toStored(failure.reason, 'the reason');
@@ -233,6 +257,19 @@ export class JobLease {
         ? { op: 'failjob', name: this.at.key, id, token, delay: delayMs, reason }
         : this.command('again', delayMs, reason);
     return this.#settle(() => this.send(command, options), ready);
+  }
+
+  /**
+   * Gives the job back because its first step was refused, and returns the refusal. The decision is final: a handler that catches the
+   * refusal can neither complete nor fail a job whose work has not run.
+   */
+  turnAway(refusal: SmaltiError): SmaltiError {
+    this.failure ??= { ...failureOf(refusal), refusal };
+    this.hasFailed = true;
+    this.#turnedAway = { refusal, send: this.#backAfter(refusal, 0, {}) };
+    // If the command fails, the next call that ends the job repeats it.
+    this.giveBack().catch(() => {});
+    return refusal;
   }
 
   progress(value: unknown): Promise<void> {
@@ -276,9 +313,16 @@ export class JobLease {
     return { op: 'settle', name: this.at.key, id, token, how, delay, reason };
   }
 
+  /** Returns the call that gives the job back after a refusal. */
+  #backAfter(refusal: SmaltiError, minDelayMs: number, options: CallOptions): () => Promise<void> {
+    const delayMs = noteRefusal(this.at, refusal, this.at.client.clock.now() - this.#takenAt);
+    return () => this.send(this.command('back', Math.max(minDelayMs, delayMs)), options);
+  }
+
   /** @param ready delays the command. The outcome is decided at once, so a later one cannot overtake it. */
-  #settle(send: () => Promise<void>, ready?: Promise<void>): Promise<void> {
+  #settle(sendOutcome: () => Promise<void>, ready?: Promise<void>): Promise<void> {
     if (this.#refusal !== null) return Promise.reject(this.#refusal);
+    const send = this.#turnedAway?.send ?? sendOutcome;
     this.#end ??= this.#shutdown.track(ready?.then(send) ?? send()).then(
       () => this.#settled(),
       (error) => {
@@ -352,7 +396,7 @@ export class JobLease {
       if (this.at.client.ended.aborted) return;
       this.#renewIn(this.terms.leaseMs / 3);
       // A client derives from the timeout when to try another node.
-      const leftMs = this.#until - this.at.client.clock.now();
+      const { leftMs } = this;
       this.extend(leftMs > 0 && leftMs < DEFAULT_CALL_TIMEOUT_MS ? { timeoutMs: leftMs } : {}).catch(
         () => {},
       );

@@ -129,6 +129,16 @@ export class Job<V> {
    * Calls `run`, stores its result with the job, and returns that result as JSON restores it. A later attempt gets the stored result
    * without calling `run`. A step runs at least once: a crash between its effect and its record repeats it.
    *
+   * Steps may run in parallel. Steps that are called together return in the order of their records in every attempt, so a race keeps its
+   * winner. A plain timer and a step that throws have no record, so make the timer of a race a step. The order costs about 1 ms for each
+   * call, and the records of parallel steps take one commit each, one after the other.
+   *
+   * No step starts once the attempt has failed, except inside a step that is still running. A browser cannot recognize such a call after an
+   * `await`, so it starts and awaits any step while another runs.
+   *
+   * The first step gives the job back and throws, without using an attempt, before machine version 6 and while the steps of other jobs wait
+   * for memory. Catching that error does not keep the job.
+   *
    * @example
    * ```ts
    * import type { Job } from '@smalti/collections';
@@ -143,7 +153,10 @@ export class Job<V> {
   step<T>(name: string, run: () => T | PromiseLike<T>): Promise<T> {
     this.#steps ??= new Steps(this.#lease);
     this.#lease.steps = this.#steps;
-    return this.#steps.run(name, run) as Promise<T>;
+    const result = this.#steps.run(name, run) as Promise<T>;
+    // A handler that calls several steps and then awaits them in turn sees only the first refusal. The others must not end the process.
+    if (this.#lease.hasFailed) result.catch(() => {});
+    return result;
   }
 
   /**
@@ -183,6 +196,7 @@ export class Job<V> {
 
   /**
    * Fails this attempt. The job can be taken again after `delayMs`, by default at once; after its last attempt it moves to the dead-letter queue.
+   * It waits for running steps as {@link giveBack} does.
    *
    * @throws SmaltiError `REJECTED` if the lease is lost, or an error of the group.
    */
@@ -199,7 +213,7 @@ export class Job<V> {
       delay,
       { ...failure, reason: stated.reason },
       callOf(call),
-      this.#steps?.settledAfterThrow(),
+      this.#steps?.othersSettled(),
     );
   }
 
@@ -211,13 +225,17 @@ export class Job<V> {
   /**
    * Gives the job back as if it had not been taken, so the attempt is not counted. It can be taken again after `delayMs`, by default at once,
    * and keeps its turn among the jobs of its key.
+   *
+   * It first waits up to one lease for running steps. For a job from `take`, that is half of the remaining lease, unless a step has thrown.
+   * A step that makes this call is neither awaited nor recorded. After an `await`, a browser assumes that the call comes from a step if
+   * exactly one is running and none has thrown.
    */
   async giveBack(delayMs?: number): Promise<void> {
     // A program may use this method as a listener, which receives an error or an event.
     const given: unknown = delayMs;
     await this.#lease.giveBack(
       given instanceof Error || 'target' in Object(given) ? 0 : this.#delayOf(delayMs),
-      this.#steps?.settledAfterThrow(),
+      this.#steps?.othersSettled(),
     );
   }
 

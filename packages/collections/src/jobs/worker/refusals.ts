@@ -2,6 +2,7 @@ import type { SmaltiError } from '@smalti/core';
 import type { Backend } from '../../backend/state-view.ts';
 import { toText } from '../../calls/stored-text.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
+import { continuous } from '../../waiting/deadline.ts';
 
 /** A refused job waits for as long as the refusals of its queue have lasted, within these bounds. */
 const MIN_WAIT_MS = 1_000;
@@ -11,7 +12,7 @@ const MIN_SPACING_MS = 5;
 const MAX_DELAY_MS = 300_000;
 const WARN_EVERY_MS = 60_000;
 
-/** The recent refusals of one queue in this process. All times are on the local clock. */
+/** The recent refusals of one queue in this process. All times are on the continuous clock. */
 interface Streak {
   readonly startedAt: number;
   refusedAt: number;
@@ -26,15 +27,15 @@ const streaks = new WeakMap<Backend, Map<string, Streak>>();
 /**
  * Records that the group has refused a call of a job's handler, and returns the delay in milliseconds with which the job is given back.
  *
- * @param takenAt the local time at which the job was requested.
+ * @param elapsedMs the time since the job was requested.
  */
-export function noteRefusal(at: StoredKey, refusal: SmaltiError, takenAt: number): number {
-  const now = at.client.clock.now();
+export function noteRefusal(at: StoredKey, refusal: SmaltiError, elapsedMs: number): number {
+  const now = continuous(at.client.clock).now();
   const streak = streakOf(at, now);
   const isMemory = refusal.code === 'OUT_OF_MEMORY';
   // Other jobs may fit into the memory. Spacing the refused jobs by twice the time that they took leaves half of a worker's time to the
   // others, even if those have a lower priority.
-  const spacingMs = Math.max(MIN_SPACING_MS, isMemory ? 2 * (now - Math.max(takenAt, streak.refusedAt)) : 0);
+  const spacingMs = Math.max(MIN_SPACING_MS, isMemory ? 2 * Math.min(elapsedMs, now - streak.refusedAt) : 0);
   const waitMs = Math.min(Math.max(MIN_WAIT_MS, now - streak.startedAt), MAX_WAIT_MS);
   streak.dueAt = Math.min(Math.max(now + waitMs, streak.dueAt + spacingMs), now + MAX_DELAY_MS);
   streak.refusedAt = now;
@@ -43,7 +44,9 @@ export function noteRefusal(at: StoredKey, refusal: SmaltiError, takenAt: number
     streak.warnedAt = now;
     const why = isMemory
       ? 'is out of memory. To drain the queue meanwhile, write in a transaction with tx.done(job), and less than the job frees'
-      : 'has no quorum, or cannot be reached';
+      : refusal.code === 'REJECTED'
+        ? 'lacks the machine version that a step needs. Finish the upgrade of all members'
+        : 'has no quorum, or cannot be reached';
     at.client.logger.warn(
       `${at.where}: jobs are given back without using an attempt, because the cluster ${why}`,
       { queue: toText(at.key), refusals: streak.count, reason: refusal.message },

@@ -1,4 +1,4 @@
-import type { SmaltiError } from '@smalti/core';
+import { backoffMs, type Clock, SmaltiError } from '@smalti/core';
 import {
   decodeJobNotes,
   decodeSteps,
@@ -10,54 +10,71 @@ import { badOption, checkFunction } from '../../calls/option-checks.ts';
 import { isFinal } from '../../calls/results.ts';
 import { toStored, toText } from '../../calls/stored-text.ts';
 import { warnOnce } from '../../calls/warnings.ts';
-import { aborting, firstOf, Notifier } from '../../waiting/deadline.ts';
-import { UnrecoverableError } from '../model/job-error.ts';
+import { aborting, continuous, firstOf, Notifier } from '../../waiting/deadline.ts';
+import { lacksVersion, noteStepError, UnrecoverableError } from '../model/job-error.ts';
 import { storedJson } from '../model/job-info.ts';
 import { checkFeature } from '../model/needed-version.ts';
 import type { JobLease } from './job-lease.ts';
+import { enclosingSteps, runInside } from './step-context.ts';
 
+/** The pause before a record is sent again. It doubles while memory is full. */
 const RECORD_RETRY_MS = 250;
+const MAX_RECORD_RETRY_MS = 2_000;
 
-/** The steps of one attempt. The results of earlier attempts arrive with the job, and only the holder of its lease can add to them. */
+/** A step that has started and is not recorded. */
+interface RunningStep {
+  readonly name: string;
+  readonly isNested: boolean;
+  /** The size of the result; null while the effect runs. */
+  resultBytes: number | null;
+  /** True if the effect has called `giveBack` or `retry`. It cannot wait for itself, and a record would skip its work in the next attempt. */
+  endsAttempt: boolean;
+}
+
+/**
+ * The steps of one attempt. The results of earlier attempts arrive with the job, and only the holder of its lease can add to them.
+ *
+ * Every attempt sees the results in the order of their records. For that, one record is in flight at a time, and one call settles in each
+ * turn of the event loop.
+ */
 export class Steps {
   readonly #lease: JobLease;
-  readonly #earlier: ReadonlyMap<string, string>;
+  readonly #clock: Clock;
+  readonly #earlier = new Map<string, { readonly result: string; readonly position: number }>();
   /** The names of the steps that are running or have finished in this attempt. */
   readonly #used = new Set<string>();
-  readonly #ended = new Notifier();
+  readonly #running = new Set<RunningStep>();
+  readonly #changed = new Notifier();
+  /** The calls that wait for their turn to settle, ordered by position. */
+  readonly #turns: { readonly position: number; readonly settle: () => void }[] = [];
+  #lastRecord: Promise<unknown> = Promise.resolve();
+  /** Resolves when the job has a slot again, after it was parked. */
+  #resumed: Promise<void> | undefined;
   #recorded: number;
-  #running = 0;
-  /** The calls of `run` that have not settled. Unlike `#running`, this still counts a sibling that has failed in the same tick. */
-  #openCalls = 0;
-  /** True once a step has thrown while another was running. The handler may then have stopped waiting for its steps. */
-  #hasParallelFailure = false;
-  /** True while the command that ends the attempt waits for the running steps. */
-  #isAwaited = false;
+  #hasThrown = false;
+  /** The number of calls of {@link settled} that are waiting. */
+  #waits = 0;
 
   constructor(lease: JobLease) {
     this.#lease = lease;
-    this.#earlier = decodeSteps(decodeJobNotes(lease.job.notes));
+    this.#clock = continuous(lease.at.client.clock);
+    for (const [name, result] of decodeSteps(decodeJobNotes(lease.job.notes)))
+      this.#earlier.set(name, { result, position: /* mark: record-position */ this.#earlier.size });
     this.#recorded = this.#earlier.size;
+    lease.onDisposed(() => this.#changed.notify());
   }
 
   /** True while a step has started and is not recorded. */
   get isRunning(): boolean {
-    return this.#running > 0;
+    return this.#running.size > 0;
+  }
+
+  /** True while a result waits for its record. */
+  get isRecording(): boolean {
+    return this.#recording.length > 0;
   }
 
   async run(name: string, effect: () => unknown): Promise<unknown> {
-    this.#openCalls++;
-    try {
-      return await this.#run(name, effect);
-    } catch (error) {
-      this.#hasParallelFailure ||= this.#openCalls > 1;
-      throw error;
-    } finally {
-      this.#openCalls--;
-    }
-  }
-
-  async #run(name: string, effect: () => unknown): Promise<unknown> {
     const where = `${this.#lease.at.where}: job ${this.#lease.id}`;
     const step = toStored(name, `${where}: the name of a step`);
     checkFunction(where, `the second argument of step ${name}`, effect);
@@ -71,85 +88,176 @@ export class Steps {
     if (this.#used.has(step))
       throw badOption(where, 'the name of a step', name, 'used once in an attempt; in a loop, add the index');
     const earlier = /* mark: recorded-step */ this.#earlier.get(step);
-    if (earlier === undefined) this.#checkRecordable(where);
+    const isNested = (this.#callers ?? this.#effects).some(({ endsAttempt }) => !endsAttempt);
+    if (earlier === undefined) this.#checkStart(where, isNested);
     this.#used.add(step);
-    return storedJson(earlier ?? (await this.#runAndRecord(step, effect)));
+    try {
+      return storedJson(earlier?.result ?? (await this.#runAndRecord(step, isNested, effect)));
+    } finally {
+      await this.#turn(earlier?.position ?? Number.POSITIVE_INFINITY);
+    }
   }
 
-  /** Waits for the running steps, for one lease at most. A failure that ended the attempt before their records would repeat their effects. */
-  async settled(): Promise<void> {
+  /**
+   * Waits for the running steps, because an attempt that ended before their records would repeat their effects. It waits `effectsMs` for
+   * effects, and for records as long as a worker renews the lease.
+   */
+  async settled(effectsMs: number): Promise<void> {
     const lease = this.#lease;
-    const isOver = (): boolean => !this.isRunning || lease.isLost;
+    const isOver = (): boolean => lease.isLost || [...this.#running].every(({ endsAttempt }) => endsAttempt);
     if (lease.isEnded) return;
-    this.#isAwaited = true;
-    lease.onDisposed(() => this.#ended.notify());
-    await this.#ended.until(lease.at.client.clock, isOver, lease.terms.leaseMs);
-    this.#isAwaited = false;
+    this.#waits++;
+    for (let isHeldUp = true; isHeldUp && !isOver(); ) {
+      await this.#changed.until(this.#clock, isOver, effectsMs);
+      if (lease.slots === undefined) break;
+      // An effect that has spent its time waiting for the record of a nested step gets that time again.
+      isHeldUp = this.#recording.some(({ isNested }) => isNested);
+      await this.#changed.until(this.#clock, () => lease.isLost || !this.isRecording);
+    }
+    this.#waits--;
   }
 
-  /** Returns the wait of `giveBack` or `retry`. A step may call those and must not wait for itself, so they wait only after a parallel step has thrown. */
-  settledAfterThrow(): Promise<void> | undefined {
-    return this.#hasParallelFailure && this.isRunning ? this.settled() : undefined;
+  /** Returns the wait of `giveBack` or `retry`, which leaves out the steps that make the call. */
+  othersSettled(): Promise<void> | undefined {
+    const [lease, effects] = [this.#lease, this.#effects];
+    if (!this.isRunning) return undefined;
+    for (const step of this.#callers ?? (effects.length === 1 && !this.#hasThrown ? effects : []))
+      step.endsAttempt = true;
+    this.#changed.notify();
+    // Nothing renews the lease of a job from `take`. Only the siblings of a failed step are worth the risk of losing it.
+    return this.settled(
+      lease.slots !== undefined || this.#hasThrown ? lease.terms.leaseMs : lease.leftMs / 2,
+    );
+  }
+
+  get #effects(): RunningStep[] {
+    return [...this.#running].filter(({ resultBytes }) => resultBytes === null);
+  }
+
+  get #recording(): RunningStep[] {
+    return [...this.#running].filter(({ resultBytes }) => resultBytes !== null);
+  }
+
+  /** The running effects inside which the current call is made; undefined if the host cannot determine them. */
+  get #callers(): RunningStep[] | undefined {
+    const enclosing = enclosingSteps();
+    return enclosing && this.#effects.filter((step) => enclosing.includes(step));
   }
 
   /** Throws before the effect if its record is bound to fail, or if the attempt should stop. */
-  #checkRecordable(where: string): void {
-    this.#lease.signal.throwIfAborted();
-    this.#lease.checkHeld();
-    if (this.#recorded + this.#running >= MAX_STEPS)
+  #checkStart(where: string, isNested: boolean): void {
+    const lease = this.#lease;
+    lease.signal.throwIfAborted();
+    // A nested step is part of a step that has started. Refusing it would repeat the enclosing effect.
+    const isAwaited = /* mark: nested-step */ isNested && this.#waits > 0 && !lease.isCompleted;
+    if (!isAwaited || lease.isLost) lease.checkActive();
+    if (this.#recorded + this.#running.size >= MAX_STEPS)
       throw new UnrecoverableError(
         `${where}: a job has at most ${MAX_STEPS} steps; split it into a batch of jobs`,
       );
-    checkFeature(this.#lease.at, 'step');
+    if (this.#recorded > 0 || this.isRunning || this.#hasThrown) return;
+    try {
+      checkFeature(lease.at, 'step');
+    } catch (error) {
+      throw /* mark: step-lacks-version */ lease.turnAway(error as SmaltiError);
+    }
+    if (/* mark: turns-away */ lease.slots?.isCongested) {
+      const text = `${where} is given back before its first step, because the group is out of memory for the steps of other jobs; it will run again`;
+      throw lease.turnAway(new SmaltiError('OUT_OF_MEMORY', text, { outcome: 'not-applied' }));
+    }
   }
 
-  async #runAndRecord(step: string, effect: () => unknown): Promise<string> {
-    this.#running++;
+  async #runAndRecord(name: string, isNested: boolean, effect: () => unknown): Promise<string> {
+    const step: RunningStep = { name, isNested, resultBytes: null, endsAttempt: false };
+    this.#running.add(step);
     try {
-      let value: unknown;
-      try {
-        value = await effect();
-      } catch (error) {
+      const value = await runInside(step, effect).catch((error) => {
         // The handler may try this step again.
-        this.#used.delete(step);
+        this.#used.delete(name);
+        noteStepError(error);
         throw error;
-      }
+      });
       const result = await this.#record(step, value).catch((cause: SmaltiError) => {
         if (cause.code !== 'ENCODING' && cause.details?.reason !== 'refused') throw cause;
         // Every retry would repeat the effect, and fail in the same way.
-        const text = `step ${toText(step)} has run, but must return a smaller JSON value; a requeue runs it again: ${cause.message}`;
+        const text = `step ${toText(name)} has run, but must return a smaller JSON value; a requeue runs it again: ${cause.message}`;
         throw new UnrecoverableError(text, { cause });
       });
       this.#recorded++;
       return result;
+    } catch (error) {
+      this.#hasThrown = true;
+      throw error;
     } finally {
-      this.#running--;
-      this.#ended.notify();
+      this.#running.delete(step);
+      this.#changed.notify();
     }
   }
 
-  /** Repeats the record while the lease lasts. It never throws a refusal, which would give the job back and repeat the effect at no cost. */
-  async #record(step: string, value: unknown): Promise<string> {
-    const [lease, { at, job }] = [this.#lease, this.#lease];
+  /** Records a result after those of the effects that ended earlier, and returns its stored form. */
+  async #record(step: RunningStep, value: unknown): Promise<string> {
+    const lease = this.#lease;
     const result = lease.json('step result', value, MAX_STEP_RESULT_BYTES);
+    step.resultBytes = result.length;
+    const previous = /* mark: previous-record */ this.#lastRecord;
+    const sent = previous.then(() => this.#send(step, result));
+    const resume = (): void => {
+      this.#resumed = lease.slots?.resume(lease) ?? this.#resumed;
+    };
+    this.#lastRecord = sent.then(resume, resume);
+    await sent;
+    return result;
+  }
+
+  /** Repeats a record while the lease lasts. It never throws a refusal, which would give the job back and repeat the effect at no cost. */
+  async #send({ name: step, endsAttempt }: RunningStep, result: string): Promise<void> {
+    const [lease, { at, job }] = [this.#lease, this.#lease];
     // A step that has completed its job needs no record.
-    while (!lease.isCompleted) {
+    for (let refusals = 0; !lease.isCompleted; ) {
       // A lease that has run out on the local clock is worth one try, because the group may still accept its token.
-      if (lease.isEnded && !this.#isAwaited) lease.checkHeld();
+      if (lease.isEnded && (endsAttempt || this.#waits === 0)) lease.checkActive();
       try {
-        await lease.send({ op: 'savestep', name: at.key, id: job.id, token: job.token, step, result }, {});
-        break;
-      } catch (error) {
-        if (isFinal(error)) throw error;
-        warnOnce(
-          at,
-          'step',
-          () => `a step waits until its result can be stored: ${(error as Error).message}`,
+        return await lease.send(
+          { op: 'savestep', name: at.key, id: job.id, token: job.token, step, result },
+          {},
         );
-        await firstOf(at.client.clock, RECORD_RETRY_MS, aborting(at.client.ended));
-        if (lease.isLost) lease.checkHeld();
+      } catch (error) {
+        if (isFinal(error) && !lacksVersion(error)) throw error;
+        const { code, message } = error as SmaltiError;
+        warnOnce(at, 'step', () => `a step waits until its result can be stored: ${message}`);
+        const isFull = code === 'OUT_OF_MEMORY';
+        if (isFull) lease.slots?.park(lease, this.#heldBytes);
+        const pauseMs = backoffMs(RECORD_RETRY_MS, isFull ? refusals++ : 0, MAX_RECORD_RETRY_MS);
+        await firstOf(this.#clock, pauseMs, aborting(at.client.ended));
+        if (lease.isLost) lease.checkActive();
+        if (lease.isCancelled) lease.signal.throwIfAborted();
       }
     }
-    return result;
+  }
+
+  /** The size of the job's value, of its earlier records, and of the results that wait for theirs. */
+  get #heldBytes(): number {
+    const { value, notes } = this.#lease.job;
+    const bytes = value.length + (notes?.length ?? 0);
+    return this.#recording.reduce((sum, { resultBytes }) => sum + (resultBytes ?? 0), bytes);
+  }
+
+  /** Resolves in a turn of its own, after the waiting calls whose position is not higher. */
+  #turn(position: number): Promise<void> {
+    return new Promise((settle) => {
+      const place = this.#turns.findIndex((each) => each.position > position);
+      this.#turns.splice(place < 0 ? this.#turns.length : place, 0, { position, settle });
+      if (this.#turns.length === 1) void this.#giveTurns();
+    });
+  }
+
+  async #giveTurns(): Promise<void> {
+    const lease = this.#lease;
+    while (this.#turns.length > 0) {
+      // A microtask would not do, because the branches of a race pass a result through different numbers of promises.
+      await firstOf(this.#clock, 0);
+      if (this.#resumed !== undefined && this.#waits === 0 && !lease.signal.aborted) await this.#resumed;
+      this.#turns.shift()?.settle();
+    }
   }
 }

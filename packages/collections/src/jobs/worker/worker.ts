@@ -4,7 +4,7 @@ import { badOption, wholeNumber } from '../../calls/option-checks.ts';
 import { isFinal } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
 import type { Schema, Values } from '../../keys/values.ts';
-import { aborting, firstOf, Notifier } from '../../waiting/deadline.ts';
+import { aborting, continuous, firstOf, Notifier } from '../../waiting/deadline.ts';
 import type { Shutdown } from '../../waiting/shutdown.ts';
 import { warnOfIneffective } from '../model/ineffective-options.ts';
 import { failureOf, isInterruption } from '../model/job-error.ts';
@@ -20,6 +20,7 @@ import type { JobTracing } from '../model/tracing.ts';
 import { Job } from './job.ts';
 import type { JobLease } from './job-lease.ts';
 import { retryDelayMs } from './retry-delay.ts';
+import { Slots } from './slots.ts';
 import type { Taker } from './taker.ts';
 import { withinTimeLimit } from './time-limit.ts';
 
@@ -27,7 +28,10 @@ import { withinTimeLimit } from './time-limit.ts';
 export interface WorkOptions extends QueueLimits {
   /** Stops the worker from taking more jobs. */
   readonly signal?: AbortSignal;
-  /** How many jobs the worker runs at a time. Default 1. */
+  /**
+   * How many jobs the worker runs at a time. Default 1. A job whose step waits for memory does not count, so handlers can then interleave.
+   * That job continues when a slot is free, or beyond this limit if none becomes free for a whole lease.
+   */
   readonly concurrency?: number;
   /**
    * The delay before a failed job is retried, in milliseconds: a number, or a function of `job.attempt`. Default: one second, doubling with
@@ -84,7 +88,7 @@ export class Worker<V> {
   readonly #values: Values<V>;
   readonly #process: ProcessWorkers;
   readonly #handler: Work<V>;
-  readonly #concurrency: number;
+  readonly #slots: Slots;
   readonly #retryMs: WorkOptions['retryMs'];
   readonly #abandonsHandlers: boolean;
   readonly #defaults: JobExtras;
@@ -92,8 +96,6 @@ export class Worker<V> {
   readonly #limits: ReturnType<typeof settingsCommands>;
   readonly #stop: AbortSignal;
   readonly #jobEnded = new Notifier();
-  /** The number of jobs whose handlers are running. */
-  #running = 0;
   /** The number of running jobs, plus the jobs whose outcome the group has not confirmed yet. */
   #unsettled = 0;
 
@@ -113,7 +115,8 @@ export class Worker<V> {
     this.#values = values;
     this.#process = process;
     this.#handler = handler;
-    this.#concurrency = wholeNumber(taker.at.where, 'concurrency', options.concurrency ?? 1, 1);
+    const concurrency = wholeNumber(taker.at.where, 'concurrency', options.concurrency ?? 1, 1);
+    this.#slots = new Slots(taker.at.client.clock, concurrency);
     this.#retryMs = options.retryMs;
     const onTimeLimit = options.onTimeLimit ?? 'wait';
     if (onTimeLimit !== 'wait' && onTimeLimit !== 'abandon')
@@ -133,24 +136,27 @@ export class Worker<V> {
   async #run(): Promise<void> {
     const { clock } = this.#taker.at.client;
     const signal = this.#stop;
+    const slots = this.#slots;
     const interrupt = {
-      holds: () => !this.#process.isIsolating && this.#taker.hasSuspects,
+      // A parked job may resume in the last free slot while the worker waits for jobs.
+      holds: () => slots.free <= 0 || (!this.#process.isIsolating && this.#taker.hasSuspects),
       changed: this.#process.isolationEnded.listen,
     };
-    const free = (): number => Math.min(this.#concurrency - this.#running, MAX_COUNT);
+    const count = (): number => Math.min(Math.max(1, slots.free), MAX_COUNT);
     try {
       for (const command of /* mark: worker-limits */ this.#limits)
         await sendUntilApplied(this.#taker.at, () => command, 'store the limits of the worker', signal);
       while (!signal.aborted) {
-        if (free() === 0)
-          await this.#jobEnded.until(
+        if (slots.free <= 0)
+          await slots.changed.until(
             clock,
-            () => free() > 0 || signal.aborted,
+            () => slots.free > 0 || signal.aborted,
             Number.POSITIVE_INFINITY,
             aborting(signal),
           );
         else if (interrupt.holds()) await this.#isolateSuspect();
-        else for (const lease of await this.#taker.take(free, { signal }, interrupt)) void this.#start(lease);
+        else
+          for (const lease of await this.#taker.take(count, { signal }, interrupt)) void this.#start(lease);
       }
     } catch (error) {
       const isClosed = error instanceof SmaltiError && error.code === 'GROUP_CLOSED';
@@ -167,7 +173,7 @@ export class Worker<V> {
    */
   async #isolateSuspect(): Promise<void> {
     const taker = this.#taker;
-    const { clock } = taker.at.client;
+    const clock = continuous(taker.at.client.clock);
     const stopping = aborting(this.#stop);
     const isIdle = (): boolean => this.#unsettled === 0 || this.#stop.aborted;
     const endIsolation = (): void => {
@@ -200,7 +206,7 @@ export class Worker<V> {
 
   /** Never rejects. */
   async #start(lease: JobLease, ended?: () => void): Promise<void> {
-    this.#running++;
+    lease.slots = this.#slots;
     this.#unsettled++;
     await lease.during(() => this.#handle(lease)).catch(() => {});
     this.#unsettled--;
@@ -216,13 +222,15 @@ export class Worker<V> {
     let end: () => Promise<void>;
     let sent: Promise<void>;
     try {
+      // A parked job may have resumed while this job was being taken.
+      const slot = this.#slots.acquire(lease);
+      if (slot !== undefined) await slot;
       // Synchronous work in an earlier job of the batch may have used up this lease.
       end = lease.isLost ? () => lease.giveBack() : await this.#attempt(lease);
       sent = end();
     } finally {
-      this.#running--;
       if (lease.job.hasSlot) this.#taker.expectJob();
-      this.#jobEnded.notify();
+      this.#slots.release(lease);
     }
     for (; ; sent = end()) {
       try {
@@ -243,19 +251,22 @@ export class Worker<V> {
     let isAbandoned = false;
     const abandon = (ended: Promise<void>): void => {
       isAbandoned = true;
-      this.#overran(ended, lease);
+      // A handler that waits for a record or for a slot does not ignore its signal.
+      if (this.#slots.isHeldBy(lease) && !lease.steps?.isRecording) this.#overran(ended, lease);
     };
     const attempt = (): unknown => (limitMs === 0 ? run() : withinTimeLimit(lease, limitMs, run, abandon));
     try {
       const result = await (this.#tracing === null ? attempt() : this.#tracing.during(job, lease, attempt));
       if (result !== undefined && this.#defaults.keepResultMs > 0 && lease.job.extras.keepResultMs === 0)
         warnOfIneffective(lease.at, 'keepResultMs');
+      if (!lease.isEnded || lease.isCompleted) this.#slots.noteCompletion();
       // A handler that returns after the close timeout may have returned early because of its signal.
       return timedOut.aborted
         ? () => lease.giveBack()
         : () => lease.doneAmong(this.#taker.completions, result);
     } catch (thrown) {
-      if (lease.steps?.isRunning && !isAbandoned) await lease.steps.settled();
+      lease.hasFailed = true;
+      if (lease.steps?.isRunning) await lease.steps.settled(isAbandoned ? 0 : lease.terms.leaseMs);
       const isShutdown =
         timedOut.aborted || (this.#stop.aborted && isInterruption(thrown, this.#stop.reason));
       return isShutdown ? () => /* mark: interrupted-job */ lease.giveBack() : this.#failure(lease, thrown);
@@ -269,17 +280,13 @@ export class Worker<V> {
       : "counts against concurrency until it ends; set onTimeLimit: 'abandon' to take other jobs meanwhile";
     const text = `${at.where}: the handler of job ${id} ignores job.signal after its time limit, and ${fate}`;
     at.client.logger.warn(text, { queue: toText(at.key), job: id });
-    if (this.#abandonsHandlers) return;
-    this.#running++;
-    void ended.then(() => {
-      this.#running--;
-      this.#jobEnded.notify();
-    });
+    if (!this.#abandonsHandlers) this.#slots.holdUntil(ended);
   }
 
   /** Logs a failed attempt, and returns the call that records it. */
   #failure(lease: JobLease, thrown: unknown): () => Promise<void> {
     const { at, id, job, terms, lostReason } = lease;
+    if (lease.isTurnedAway) return () => lease.giveBack();
     // The handler has stopped because its lease ran out. The attempt counts as a lost lease, which has already been logged.
     if (lostReason !== undefined && isInterruption(thrown, lostReason)) return async () => {};
     // The group ends a cancelled job instead of running it again.

@@ -1,0 +1,48 @@
+/* Tracks inside which steps a piece of a handler runs. Only the asynchronous context distinguishes a nested call from one of a parallel branch. */
+
+interface Storage {
+  run<T>(steps: readonly object[], work: () => T): T;
+  getStore(): readonly object[] | undefined;
+  disable(): void;
+}
+
+/** The module is looked up on use, so that this package loads in any JavaScript host. */
+interface Host {
+  readonly process?: {
+    getBuiltinModule?(name: 'node:async_hooks'): { AsyncLocalStorage: new () => Storage };
+  };
+}
+
+let storage: Storage | undefined;
+/** The steps whose effects are on the call stack. */
+let calling: readonly object[] | undefined;
+let runningEffects = 0;
+
+function hostStorage(): Storage | undefined {
+  const hooks = (globalThis as Host).process?.getBuiltinModule?.('node:async_hooks');
+  if (hooks === undefined) return undefined;
+  storage ??= new hooks.AsyncLocalStorage();
+  return storage;
+}
+
+/** Returns the steps, of any job, whose effects have led to this call. In a browser that is unknown after an `await`, and the result is undefined. */
+export function enclosingSteps(): readonly object[] | undefined {
+  const context = hostStorage();
+  return context === undefined ? calling : (context.getStore() ?? []);
+}
+
+/** Runs the effect of a step, and all that it awaits, inside that step. */
+export async function runInside(step: object, effect: () => unknown): Promise<unknown> {
+  const [context, outer] = [hostStorage(), calling];
+  const start = async (): Promise<unknown> => effect();
+  runningEffects++;
+  calling = [...(enclosingSteps() ?? []), step];
+  const outcome = context === undefined ? start() : context.run(calling, start);
+  calling = outer;
+  try {
+    return await outcome;
+  } finally {
+    // On Node.js 22, an enabled context slows every promise down.
+    if (--runningEffects === 0) context?.disable();
+  }
+}
