@@ -252,7 +252,7 @@ export class Gateway<Command = KvCommand> {
     const left = this.#reserve.leftFor(kind, caller);
     if (bytes <= left || !isKeyspace(machine) || command.op !== 'savestep') return left;
     if (machine.isOldestWithSteps(command)) return this.#reserve.leftFor('limited', caller);
-    return machine.isOldestRunning(command) ? this.#reserve.leftFor('firstStep', caller) : left;
+    return machine.isOldestRunning(command) ? this.#reserve.leftForFirstStep(command.token, caller) : left;
   }
 
   /** Returns true if the free memory, less that of the commands in flight, is enough for a command's arguments. */

@@ -28,8 +28,8 @@ const SHARES: Readonly<Record<Kind, number>> = {
   steps: 3 / 8,
   limited: 1 / 2,
   draining: 1,
-  // This exceeds `steps` by one result of the largest size with its overhead, and leaves the rest of `limited` to half-finished jobs.
-  firstStep: 7 / 16 + 1 / 1024,
+  // The rest of `limited` is left to half-finished jobs.
+  firstStep: 7 / 16,
   completing: 1 / 2,
   shrinking: 3 / 4,
 };
@@ -38,6 +38,7 @@ const TICKET_FRACTION = 1 / 2;
 /** A dry run gives up after this much work, which takes about 20 ms. */
 const MAX_DRY_RUN_WORK = 20_000;
 const DRY_RUN_SPARE_BYTES = 16 * 1024 * 1024;
+const MAX_WARNED_LEASES = 10_000;
 
 /** The bytes that a command in flight may take from the reserve. */
 export interface Draw {
@@ -61,6 +62,8 @@ type Memory = Pick<KvMemory, 'tightest' | 'grownWhileFull' | 'grownInAll'>;
 export class Reserve {
   readonly #memory: () => Memory | undefined;
   readonly #inFlight: Record<Draw['by'], number> = { operation: 0, transaction: 0 };
+  /** The fencing tokens of the leases whose first step was refused once. */
+  readonly #warnedLeases = new Set<number>();
 
   constructor(memory: () => Memory | undefined) {
     this.#memory = memory;
@@ -87,6 +90,17 @@ export class Reserve {
     // Every delete of a member refills a measured share, so the lasting data of ticket holders would displace that of members bit by bit.
     const trespass = isLimited && kind === 'completing' ? limit * UNSHARED_FRACTION - belowLimit : 0;
     return freeBytes + share - inFlight - Math.max(grown, trespass);
+  }
+
+  /**
+   * Like {@link leftFor} for a `firstStep`, but returns 0 the first time for each lease. That refusal is backpressure: the worker then runs
+   * half-finished jobs before new ones. With a `queueConcurrency` of 1, it would otherwise notice the shortage only when its one job is stuck.
+   */
+  leftForFirstStep(token: number, caller: Caller): number {
+    if (this.#warnedLeases.has(token)) return this.leftFor('firstStep', caller);
+    if (this.#warnedLeases.size === MAX_WARNED_LEASES) this.#warnedLeases.clear();
+    this.#warnedLeases.add(token);
+    return 0;
   }
 
   /**

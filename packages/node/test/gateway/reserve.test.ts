@@ -141,17 +141,18 @@ describe('while memory is full', () => {
     expect(send(save(101))).toEqual({ kind: 'integer', value: 1 });
   });
 
-  it("the oldest job's first step may have the largest size, and still leaves room for the oldest half-finished job", () => {
+  it("the oldest job's first step is refused once, and then leaves room for the oldest half-finished job", () => {
     const { exhaust, send, take } = fullAfter(jobs, jobs);
     const [first, second, ...halfFinished] = times(4).map(take);
     const save = (lease: typeof first, step: number, bytes: number) =>
       ({ op: 'savestep', ...lease, step: `${step}`, result: long(0, bytes) }) as KvCommand;
     exhaust((at) => save(halfFinished[at % 2], at, 10_000));
-    expect(send(save(first, 0, 256 * 1024))).not.toBeNull();
+    expect(send(save(first, 0, 130_000))).toBeNull();
+    expect(send(save(first, 0, 130_000))).not.toBeNull();
     send({ op: 'settle', ...first, how: 'again', delay: 1e6, reason: '' } as KvCommand);
-    expect(send(save(second, 0, 20_000))).toBeNull();
-    expect(send(save(halfFinished[1], 999, 200_000))).toBeNull();
-    expect(send(save(halfFinished[0], 999, 200_000))).not.toBeNull();
+    expect(times(2).map(() => send(save(second, 0, 130_000)))).toEqual([null, null]);
+    expect(send(save(halfFinished[1], 999, 130_000))).toBeNull();
+    expect(send(save(halfFinished[0], 999, 130_000))).not.toBeNull();
   });
 
   it('rate limits take at most a quarter of the reserve', () => {
