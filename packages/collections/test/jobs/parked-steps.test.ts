@@ -138,7 +138,12 @@ it('a failed attempt records the step that encloses a parked one', async () => {
 
 it.each(['is cancelled', 'loses its lease'])('a parked job that %s leaves exactly one slot', async (how) => {
   const { sim, b, queue, ids, step, work, statusOf } = await backlog(1, { maxLostLeases: 1 });
-  void work((job) => (job.value === 0 ? step(job) : pause(b, 60_000)));
+  let started = 0;
+  void work((job) => {
+    if (job.value === 0) return step(job);
+    started++;
+    return pause(b, 60_000);
+  });
   await sim.runFor(1_000);
   if (how === 'is cancelled') await sim.complete(queue.cancel(String(ids?.[0]), { running: true }));
   else b.isCut = true;
@@ -147,7 +152,7 @@ it.each(['is cancelled', 'loses its lease'])('a parked job that %s leaves exactl
   await sim.complete(queue.putAll([1, 2]));
   await sim.runFor(LEASE_MS);
   expect((await statusOf(0))?.state).not.toBe('running');
-  expect(await sim.complete(queue.stats())).toMatchObject({ running: 1, waiting: 1 });
+  expect(started).toBe(1);
 });
 
 it('close gives a parked job back at its timeout', async () => {
