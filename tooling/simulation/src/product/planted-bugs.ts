@@ -949,4 +949,55 @@ export const BUGS: readonly Bug[] = [
       marks: { 'recorded-step': 'undefined' },
     },
   }),
+  ...foundBy(forced(['steps'], ['crash'], { clients: 2 }), /^steps-are-ordered:/, {
+    'branch-outlives-failure': {
+      what: 'A parallel branch starts a step after its attempt has failed',
+      marks: { 'attempt-has-failed': 'false' },
+    },
+    'race-changes-winner': {
+      what: 'A retry has another winner of a race',
+      marks: { 'record-position': '0' },
+    },
+  }),
+  ...foundBy(forced(['steps'], [], { hasMemoryLimit: true }), /^steps-move-on:/, {
+    'steps-stop-full-queue': {
+      what: 'Steps that wait for memory occupy all workers',
+      marks: { 'parks-job': 'false' },
+    },
+  }),
+  ...foundBy('packages/collections/test/jobs/steps.test.ts', /the end of an attempt/, {
+    'step-starts-after-failure': {
+      what: 'A step starts while a failed attempt waits for another',
+      marks: { 'attempt-has-failed': 'false' },
+    },
+    'nested-step-is-refused': {
+      what: 'A failed attempt refuses a nested step, which repeats the enclosing one',
+      marks: { 'nested-step': 'false' },
+    },
+    'replay-in-call-order': {
+      what: 'Recorded steps return in the order of their calls',
+      marks: { 'record-position': '0' },
+      symptom: /a race keeps its winner/,
+    },
+    'records-in-parallel': {
+      what: 'A step returns before one that was recorded earlier',
+      marks: { 'previous-record': 'Promise.resolve()' },
+      symptom: /a race keeps its winner/,
+    },
+    'version-refusal-counts': {
+      what: 'A step uses up attempts during an upgrade',
+      marks: { 'step-lacks-version': 'error' },
+      symptom: /costs no attempt/,
+    },
+  }),
+  ...foundBy('packages/collections/test/jobs/parked-steps.test.ts', /a backlog drains/, {
+    'parked-job-keeps-slot': {
+      what: 'A step that waits for memory keeps its slot',
+      marks: { 'parks-job': 'false' },
+    },
+    'no-job-is-turned-away': {
+      what: 'New jobs begin their steps ahead of the retries that would free memory',
+      marks: { 'turns-away': 'false' },
+    },
+  }),
 ];

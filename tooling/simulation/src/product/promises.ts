@@ -259,6 +259,16 @@ export const PROMISES = {
     text: 'An attempt that starts after a step was recorded does not run it.',
     conditions: 'A crash before the record repeats the step.',
   },
+  'steps-are-ordered': {
+    subject: 'Jobs',
+    text: 'No step starts once its attempt has failed, and a race of steps keeps its winner.',
+    conditions: 'A running step may call nested ones. The racing steps are called together.',
+  },
+  'steps-move-on': {
+    subject: 'Jobs',
+    text: 'Steps use no attempt during an upgrade, and do not stop a queue while memory is full.',
+    conditions: 'Some job can finish within the memory reserve.',
+  },
   'deadlines-hold': {
     subject: 'Jobs',
     text: 'A job that has not started by its deadline dies.',

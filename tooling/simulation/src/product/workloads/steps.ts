@@ -1,0 +1,147 @@
+import type { Job } from 'smalti';
+import type { App } from '../app.ts';
+import type { Cluster } from '../cluster.ts';
+import type { Entry } from '../observed-machine.ts';
+import type { RunningWorkload, Workload } from '../plan.ts';
+import { MAX_RECOVERY_MS } from '../world.ts';
+
+const OPTIONS = { leaseMs: 5_000, attempts: 1_000, maxLostLeases: 1_000, backoff: 100 };
+/** Every node learns within this time that memory is full, or free again. */
+const MEMORY_NEWS_MS = 2_000;
+/** Together, the results of these jobs exceed the share of the memory reserve that steps have. */
+const LARGE_JOBS = 22;
+const LARGE_RESULT = 'x'.repeat(100_000);
+
+/** The first attempt of each kind fails: beside another branch, after a race, or after a large result. */
+type Kind = 'branches' | 'race' | 'large';
+
+interface Attempt {
+  readonly app: App;
+  readonly job: Job<Kind>;
+  hasFailed: boolean;
+}
+
+/** Runs jobs whose steps are parallel, race with each other, or wait for memory. */
+export const workload: Workload = {
+  situations: ['repeated race of steps', 'step refused after a failure', 'job turned away for memory'],
+  isDemandedBy: ({ hasBatches }) => hasBatches === true,
+  create: (cluster) => new Steps(cluster),
+};
+
+class Steps implements RunningWorkload {
+  readonly #cluster: Cluster;
+  readonly #name: string;
+  /** The fencing token of the first attempt in which each step has returned. */
+  readonly #returned = new Map<string, number>();
+  readonly #winners = new Map<string, string>();
+  readonly #put = new Set<string>();
+  readonly #worked = new Set<string>();
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster;
+    this.#name = `${cluster.prefix}steps`;
+  }
+
+  run(app: App): Promise<unknown> {
+    const queue = app.smalti.queue<Kind>(this.#name, OPTIONS);
+    return Promise.all([
+      app.persist(
+        'jobs-run',
+        queue.work((job) => this.#handle({ app, job, hasFailed: false })),
+      ),
+      app.loop(
+        () => this.#cluster.paced(20_000),
+        async () =>
+          this.#put.add(String((await queue.put(app.random.pick(['branches', 'race'] as const))).id)),
+      ),
+    ]);
+  }
+
+  observe({ command }: Entry): void {
+    if (command?.op !== 'failjob' && command?.op !== 'settle' && command?.op !== 'bury') return;
+    if (command.name === this.#name && command.reason.includes('needs version'))
+      this.#cluster.world.fail('steps-move-on', `an upgrade has cost an attempt: ${command.reason}`);
+  }
+
+  async check(app: App): Promise<void> {
+    const { world, shape, durable } = this.#cluster;
+    await this.#demandEnd();
+    if (!shape.hasMemoryLimit) return;
+    await world.sleep(MEMORY_NEWS_MS);
+    const { ids } = await app.smalti
+      .queue<Kind>(this.#name, OPTIONS)
+      .putAll(Array(LARGE_JOBS).fill('large'), { delayMs: MEMORY_NEWS_MS });
+    for (const id of ids ?? []) this.#put.add(id);
+    const free = this.#cluster.fillMemory(durable);
+    await this.#demandEnd();
+    free();
+    await world.sleep(MEMORY_NEWS_MS);
+  }
+
+  #demandEnd(): Promise<void> {
+    return this.#cluster.world.demand('steps-move-on', MAX_RECOVERY_MS, () => {
+      const id = [...this.#put].find((each) => !this.#worked.has(each));
+      return id === undefined ? null : `job ${id} has not finished its steps`;
+    });
+  }
+
+  async #handle(attempt: Attempt): Promise<void> {
+    const { app, job } = attempt;
+    const failOnce = (): void => {
+      if (job.failures === 0) throw new Error('it fails');
+    };
+    try {
+      if (job.value === 'branches')
+        await Promise.all([
+          this.#step(attempt, 'reserve').then(() => this.#step(attempt, 'charge')),
+          this.#step(attempt, 'pack'),
+          app.sleep(app.random.between(0, 400)).then(failOnce),
+        ]);
+      else await (job.value === 'race' ? this.#race(attempt) : this.#step(attempt, 'large', LARGE_RESULT));
+      failOnce();
+      this.#worked.add(job.id);
+    } catch (error) {
+      attempt.hasFailed = true;
+      if (app.random.chance(0.7)) throw error;
+      await job.retry(100, { error });
+    }
+  }
+
+  async #race(attempt: Attempt): Promise<void> {
+    const [{ world }, { id }] = [this.#cluster, attempt.job];
+    const winner = await Promise.race(['a', 'b', 'c'].map((name) => this.#step(attempt, name)));
+    const first = this.#winners.get(id);
+    if (first === undefined) this.#winners.set(id, winner);
+    else if (first === winner) world.count('repeated race of steps');
+    else world.fail('steps-are-ordered', `the race of job ${id} was won by ${first}, and then by ${winner}`);
+  }
+
+  async #step(attempt: Attempt, name: string, result = name): Promise<string> {
+    const [{ world }, { app, job }] = [this.#cluster, attempt];
+    const [label, token] = [`step ${name} of job ${job.id}`, Number('token' in job.held && job.held.token)];
+    const calledAt = world.sim.now;
+    let effectMs = Number.POSITIVE_INFINITY;
+    try {
+      const returned = await job.step(name, async () => {
+        if (attempt.hasFailed)
+          world.fail('steps-are-ordered', `${label} starts after its attempt has failed`);
+        if ((this.#returned.get(label) ?? token) < token) world.fail('steps-are-kept', `${label} runs again`);
+        await app.sleep(app.random.between(0, 400));
+        effectMs = world.sim.now - calledAt;
+        return result;
+      });
+      if (!this.#returned.has(label)) this.#returned.set(label, token);
+      return returned;
+    } catch (error) {
+      const isHeld = app.isOpen && !job.lost && !job.signal.aborted;
+      const { code, message } = error as { readonly code?: string; readonly message: string };
+      if (code === 'OUT_OF_MEMORY') world.count('job turned away for memory');
+      if (!attempt.hasFailed || !isHeld || !message.includes('its attempt has ended')) throw error;
+      // The worker waits one lease for an effect, so only a longer one may remain unrecorded.
+      if (effectMs < OPTIONS.leaseMs / 2)
+        world.fail('steps-are-kept', `${label} has run, but a failure has overtaken its record`);
+      world.count('step refused after a failure');
+      throw error;
+    }
+  }
+}
