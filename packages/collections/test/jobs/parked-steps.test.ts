@@ -136,6 +136,41 @@ it('a failed attempt records the step that encloses a parked one', async () => {
   expect(effects).toEqual([-1, 0]);
 });
 
+it('an attempt beyond its time limit records the step that encloses a parked one', async () => {
+  const { sim, b, effects, step, work, freeMemory } = await backlog(1, { timeLimitMs: 500 });
+  void work((job) =>
+    job.step('outer', async () => {
+      effects.push(-1);
+      await step(job);
+      await pause(b, 100);
+    }),
+  );
+  await sim.runFor(2 * LEASE_MS);
+  await freeMemory(5_000);
+  expect(effects).toEqual([-1, 0]);
+});
+
+it('an attempt that fails while it waits for a slot records the step that encloses the parked one', async () => {
+  const { sim, b, queue, effects, step, work, freeMemory } = await backlog(2);
+  const outer = (job: Job<number>) =>
+    job.step('outer', () => {
+      effects.push(-1);
+      return step(job);
+    });
+  void work(
+    async (job) => {
+      if (job.value !== 1) return Promise.all([job.value === 0 && step(job), pause(b, 3 * LEASE_MS)]);
+      const failing = job.attempt === 1 && pause(b, 4_000).then(() => Promise.reject(new Error('down')));
+      return Promise.all([outer(job), failing]);
+    },
+    { concurrency: 2 },
+  );
+  await sim.complete(queue.putAll([2, 3]));
+  await sim.runFor(1_000);
+  await freeMemory(5 * LEASE_MS);
+  expect(effects).toEqual([0, -1, 1]);
+});
+
 it.each(['is cancelled', 'loses its lease'])('a parked job that %s leaves exactly one slot', async (how) => {
   const { sim, b, queue, ids, step, work, statusOf } = await backlog(1, { maxLostLeases: 1 });
   let started = 0;

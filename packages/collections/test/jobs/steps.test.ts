@@ -159,14 +159,22 @@ it('retry waits for a step whose sibling cannot be recorded', async () => {
   expect([effects, status?.state]).toEqual([[500], 'dead']);
 });
 
-it('retry waits for the fallback of the first of two steps that fail together', async () => {
+it('retry waits for the fallback of two steps that fail together', async () => {
   const { effects } = await work(async (job, effect, worker) => {
     const connection = Promise.reject(new Error('no connection'));
     const fallback = () => job.step('fallback', () => pause(worker, effect(500)));
-    const steps = [job.step('a', () => connection).catch(fallback), job.step('b', () => connection)];
+    const steps = [job.step('a', () => connection), job.step('b', () => connection).catch(fallback)];
     await Promise.all(steps).catch(() => job.retry(1_000));
   });
   expect(effects).toEqual([500]);
+});
+
+it('steps that nobody awaits cause no unhandled rejection if the job completes before their records', async () => {
+  const { effects, status } = await work(async (job, effect) => {
+    const [first] = ['a', 'b', 'c', 'd'].map((name) => job.step(name, () => effect(name)));
+    await first;
+  });
+  expect([effects, status?.state]).toEqual([['a', 'b', 'c', 'd'], 'completed']);
 });
 
 describe('the end of an attempt', () => {

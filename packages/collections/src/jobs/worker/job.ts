@@ -153,9 +153,11 @@ export class Job<V> {
   step<T>(name: string, run: () => T | PromiseLike<T>): Promise<T> {
     this.#steps ??= new Steps(this.#lease);
     this.#lease.steps = this.#steps;
-    const result = this.#steps.run(name, run) as Promise<T>;
-    // A handler that calls several steps and then awaits them in turn sees only the first refusal. The others must not end the process.
-    if (this.#lease.hasFailed) result.catch(() => {});
+    const result = this.#steps.run(name, run).catch((error) => {
+      // Once the attempt is over, the handler may never await this step. Its error must not end the process.
+      if (this.#lease.hasFailed || this.#lease.isEnded) result.catch(() => {});
+      throw error;
+    }) as Promise<T>;
     return result;
   }
 
@@ -228,7 +230,7 @@ export class Job<V> {
    *
    * It first waits up to one lease for running steps. For a job from `take`, that is half of the remaining lease, unless a step has thrown.
    * A step that makes this call is neither awaited nor recorded. After an `await`, a browser assumes that the call comes from a step if
-   * exactly one is running and none has thrown.
+   * exactly one is running and none has thrown. A listener of an event that fires outside of the step does not count as that step.
    */
   async giveBack(delayMs?: number): Promise<void> {
     // A program may use this method as a listener, which receives an error or an event.

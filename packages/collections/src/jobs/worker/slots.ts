@@ -53,6 +53,10 @@ export class Slots {
     return this.#holders.has(lease);
   }
 
+  isAwaitedBy(lease: Lease): boolean {
+    return this.#waiting.has(lease);
+  }
+
   /**
    * Gives a job a slot, and returns a promise if the job must wait for it. The first job in line exceeds `concurrency` after one lease,
    * because the running handlers may be waiting for a lock that it holds.

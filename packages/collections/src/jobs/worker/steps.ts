@@ -31,10 +31,17 @@ interface RunningStep {
   endsAttempt: boolean;
 }
 
+/** A call that waits to settle. */
+interface Turn {
+  readonly position: number;
+  readonly throws: boolean;
+  readonly settle: () => void;
+}
+
 /**
  * The steps of one attempt. The results of earlier attempts arrive with the job, and only the holder of its lease can add to them.
  *
- * Every attempt sees the results in the order of their records. For that, one record is in flight at a time, and one call settles in each
+ * Every attempt sees the results in the order of their records. For that, one record is in flight at a time, and one call returns in each
  * turn of the event loop.
  */
 export class Steps {
@@ -46,10 +53,8 @@ export class Steps {
   readonly #running = new Set<RunningStep>();
   readonly #changed = new Notifier();
   /** The calls that wait for their turn to settle, ordered by position. */
-  readonly #turns: { readonly position: number; readonly settle: () => void }[] = [];
+  readonly #turns: Turn[] = [];
   #lastRecord: Promise<unknown> = Promise.resolve();
-  /** Resolves when the job has a slot again, after it was parked. */
-  #resumed: Promise<void> | undefined;
   #recorded: number;
   #hasThrown = false;
   /** The number of calls of {@link settled} that are waiting. */
@@ -91,10 +96,12 @@ export class Steps {
     const isNested = (this.#callers ?? this.#effects).some(({ endsAttempt }) => !endsAttempt);
     if (earlier === undefined) this.#checkStart(where, isNested);
     this.#used.add(step);
+    let result = earlier?.result;
     try {
-      return storedJson(earlier?.result ?? (await this.#runAndRecord(step, isNested, effect)));
+      result ??= await this.#runAndRecord(step, isNested, effect);
+      return storedJson(result);
     } finally {
-      await this.#turn(earlier?.position ?? Number.POSITIVE_INFINITY);
+      await this.#turn(earlier?.position ?? Number.POSITIVE_INFINITY, result === undefined);
     }
   }
 
@@ -107,10 +114,11 @@ export class Steps {
     const isOver = (): boolean => lease.isLost || [...this.#running].every(({ endsAttempt }) => endsAttempt);
     if (lease.isEnded) return;
     this.#waits++;
-    for (let isHeldUp = true; isHeldUp && !isOver(); ) {
-      await this.#changed.until(this.#clock, isOver, effectsMs);
+    this.#changed.notify();
+    for (let isHeldUp = true, ms = effectsMs; isHeldUp && !isOver(); ms = lease.terms.leaseMs) {
+      await this.#changed.until(this.#clock, isOver, ms);
       if (lease.slots === undefined) break;
-      // An effect that has spent its time waiting for the record of a nested step gets that time again.
+      // An effect that has spent its time waiting for the record of a nested step gets another lease.
       isHeldUp = this.#recording.some(({ isNested }) => isNested);
       await this.#changed.until(this.#clock, () => lease.isLost || !this.isRecording);
     }
@@ -201,9 +209,7 @@ export class Steps {
     step.resultBytes = result.length;
     const previous = /* mark: previous-record */ this.#lastRecord;
     const sent = previous.then(() => this.#send(step, result));
-    const resume = (): void => {
-      this.#resumed = lease.slots?.resume(lease) ?? this.#resumed;
-    };
+    const resume = (): void => void lease.slots?.resume(lease)?.then(() => this.#changed.notify());
     this.#lastRecord = sent.then(resume, resume);
     await sent;
     return result;
@@ -243,21 +249,28 @@ export class Steps {
   }
 
   /** Resolves in a turn of its own, after the waiting calls whose position is not higher. */
-  #turn(position: number): Promise<void> {
+  #turn(position: number, throws: boolean): Promise<void> {
     return new Promise((settle) => {
       const place = this.#turns.findIndex((each) => each.position > position);
-      this.#turns.splice(place < 0 ? this.#turns.length : place, 0, { position, settle });
+      this.#turns.splice(place < 0 ? this.#turns.length : place, 0, { position, throws, settle });
       if (this.#turns.length === 1) void this.#giveTurns();
     });
   }
 
   async #giveTurns(): Promise<void> {
     const lease = this.#lease;
+    // An attempt that is ending needs no slot. Waiting for one could leave an enclosing step unrecorded.
+    const mayContinue = (): boolean =>
+      !lease.slots?.isAwaitedBy(lease) || this.#waits > 0 || lease.signal.aborted;
     while (this.#turns.length > 0) {
       // A microtask would not do, because the branches of a race pass a result through different numbers of promises.
       await firstOf(this.#clock, 0);
-      if (this.#resumed !== undefined && this.#waits === 0 && !lease.signal.aborted) await this.#resumed;
-      this.#turns.shift()?.settle();
+      if (!mayContinue())
+        await this.#changed.until(this.#clock, mayContinue, Number.POSITIVE_INFINITY, aborting(lease.signal));
+      const turn = this.#turns.shift();
+      turn?.settle();
+      // Steps that fail together share a turn, so that each can start its fallback before the first error ends the attempt.
+      while (turn?.throws && this.#turns[0]?.throws) this.#turns.shift()?.settle();
     }
   }
 }

@@ -30,7 +30,7 @@ export interface WorkOptions extends QueueLimits {
   readonly signal?: AbortSignal;
   /**
    * How many jobs the worker runs at a time. Default 1. A job whose step waits for memory does not count, so handlers can then interleave.
-   * That job continues when a slot is free, or beyond this limit if none becomes free for a whole lease.
+   * That job continues when a slot is free. For each lease in which none becomes free, one more job continues beyond this limit.
    */
   readonly concurrency?: number;
   /**
