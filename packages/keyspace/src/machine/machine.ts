@@ -174,6 +174,17 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return false;
   }
 
+  /** Returns true if a live job of the queue has recorded steps. It examines only the oldest `count` jobs that have notes. */
+  hasHalfFinishedJob(name: string, count: number): boolean {
+    const queue = new StoredQueue(this.#database.system, name);
+    let left = count;
+    for (const [id] of queue.part('notes').content?.walk(0) ?? []) {
+      if (left-- === 0) break;
+      if (queue.part('dead').text(id) === undefined && queue.notesOf(id).steps !== undefined) return true;
+    }
+    return false;
+  }
+
   /** The bytes that commands have used of their memory allowances so far: see {@link KvLimits}. */
   get spentBytes(): number {
     return spentBytes(this.#database);

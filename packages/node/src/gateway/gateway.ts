@@ -251,8 +251,7 @@ export class Gateway<Command = KvCommand> {
     const { machine } = this.#deps;
     const left = this.#reserve.leftFor(kind, caller);
     if (bytes <= left || !isKeyspace(machine) || command.op !== 'savestep') return left;
-    if (machine.isOldestWithSteps(command)) return this.#reserve.leftFor('limited', caller);
-    return machine.isOldestRunning(command) ? this.#reserve.leftForFirstStep(command.token, caller) : left;
+    return Math.max(left, this.#reserve.leftForOldest(command, bytes, machine, caller));
   }
 
   /** Returns true if the free memory, less that of the commands in flight, is enough for a command's arguments. */

@@ -39,6 +39,8 @@ const TICKET_FRACTION = 1 / 2;
 const MAX_DRY_RUN_WORK = 20_000;
 const DRY_RUN_SPARE_BYTES = 16 * 1024 * 1024;
 const MAX_WARNED_LEASES = 10_000;
+/** The search for a half-finished job ends after this many jobs. */
+const MAX_EXAMINED_JOBS = 10_000;
 
 /** The bytes that a command in flight may take from the reserve. */
 export interface Draw {
@@ -93,13 +95,27 @@ export class Reserve {
   }
 
   /**
-   * Like {@link leftFor} for a `firstStep`, but returns 0 the first time for each lease. That refusal is backpressure: the worker then runs
+   * Like {@link leftFor} for a step of `bytes` that exceeds the share of steps. It returns 0 except for the oldest jobs of a queue.
+   *
+   * A `firstStep` gets 0 the first time for each lease. That refusal is backpressure: the worker then runs
    * half-finished jobs before new ones. With a `queueConcurrency` of 1, it would otherwise notice the shortage only when its one job is stuck.
    */
-  leftForFirstStep(token: number, caller: Caller): number {
-    if (this.#warnedLeases.has(token)) return this.leftFor('firstStep', caller);
+  leftForOldest(
+    step: Extract<KvCommand, { readonly op: 'savestep' }>,
+    bytes: number,
+    machine: KvMachine,
+    caller: Caller,
+  ): number {
+    const [first, most] = [this.leftFor('firstStep', caller), this.leftFor('limited', caller)];
+    if (machine.isOldestWithSteps(step)) return most;
+    if (!machine.isOldestRunning(step)) return 0;
+    if (this.#warnedLeases.has(step.token)) {
+      const needsRest = bytes > first && bytes <= most;
+      // Without a half-finished job, keeping the rest would stop the queue for good.
+      return needsRest && !machine.hasHalfFinishedJob(step.name, MAX_EXAMINED_JOBS) ? most : first;
+    }
     if (this.#warnedLeases.size === MAX_WARNED_LEASES) this.#warnedLeases.clear();
-    this.#warnedLeases.add(token);
+    this.#warnedLeases.add(step.token);
     return 0;
   }
 

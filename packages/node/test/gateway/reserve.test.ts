@@ -155,6 +155,21 @@ describe('while memory is full', () => {
     expect(send(save(halfFinished[0], 999, 130_000))).not.toBeNull();
   });
 
+  it('a first step of the largest size gets the room of half-finished jobs once all of those are dead', () => {
+    const { exhaust, send, take } = fullAfter(jobs, jobs);
+    const [first, ...others] = times(4).map(take);
+    const save = (lease: typeof first, step: number, bytes: number) =>
+      ({ op: 'savestep', ...lease, step: `${step}`, result: long(0, bytes) }) as KvCommand;
+    const bury = (lease: typeof first) => send({ op: 'bury', ...lease, reason: '', error: '' } as KvCommand);
+    const largest = save(first, 0, 256 * 1024);
+    exhaust((at) => save(others[at % 3], at, 50_000));
+    others.slice(1).forEach(bury);
+    send({ op: 'settle', ...others[0], how: 'again', delay: 0, reason: '' } as KvCommand);
+    expect([send(largest), send(largest)]).toEqual([null, null]);
+    bury(take());
+    expect(send(largest)).toEqual({ kind: 'integer', value: 1 });
+  });
+
   it('rate limits take at most a quarter of the reserve', () => {
     const consume = {
       op: 'limit',

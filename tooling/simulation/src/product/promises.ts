@@ -267,7 +267,7 @@ export const PROMISES = {
   'steps-move-on': {
     subject: 'Jobs',
     text: 'Steps use no attempt during an upgrade, and do not stop a queue while memory is full.',
-    conditions: 'Some job can finish within the memory reserve.',
+    conditions: 'Some job can start under the limits of its queue, and finish within the memory reserve.',
   },
   'deadlines-hold': {
     subject: 'Jobs',
