@@ -47,6 +47,7 @@ const USES_OTHER_NAMES: { readonly [Row in OperationRow as IfUsesOtherNames<Row>
   copyto: true,
   eval: true,
   putlinked: true,
+  putstrict: true,
 };
 
 type MirroredOp = {

@@ -17,6 +17,7 @@ import { KvCapture } from '../storage/capture.ts';
 import { CHANGE_LIMITS, type Changes, RECENT_CHANGE_LIMITS } from '../storage/changes/changes.ts';
 import type { ScanPage } from '../storage/scans/scan-order.ts';
 import type { KvState } from '../storage/state.ts';
+import { type UnneededResults, unneededResults } from '../types/batches/unneeded-results.ts';
 import { queueDeadline, tickQueues } from '../types/jobs/queue-ticks.ts';
 import { StoredQueue } from '../types/jobs/stored-queue.ts';
 import { extendJobLeases, lastJobLeaseEnd } from '../types/jobs/take.ts';
@@ -494,6 +495,11 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   /** Returns up to `most` stored schedules that are due at the calendar time `now`. */
   dueSchedules(now: number, most: number): DueSchedules {
     return dueSchedules(this.#database.system, now, most);
+  }
+
+  /** Returns a page of the runs of batches whose results no job needs. `after` is the previous page's `next`. The work is bounded. */
+  unneededResults(after: string | null): UnneededResults {
+    return unneededResults(this.#database.system, after);
   }
 
   tick({ time, at, version = KV_VERSION }: KvContext): void {

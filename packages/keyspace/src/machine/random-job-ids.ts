@@ -27,7 +27,12 @@ export function withRandomJobIds(command: KvCommand, random: Pick<Random, 'bytes
   const convert = <Step extends KvStep>(step: Step): Step => {
     if (!addsJobs(step)) return step;
     const bytes = latin1Of(random.bytes(step.payloads.length * RANDOM_ID_BYTES), 0);
-    return { ...PLAIN_JOBS, ...step, op: step.op === 'putlinked' ? step.op : 'enqueue', random: bytes };
+    return {
+      ...PLAIN_JOBS,
+      ...step,
+      op: step.op === 'putlinked' || step.op === 'putstrict' ? step.op : 'enqueue',
+      random: bytes,
+    };
   };
   if (command.op !== 'transaction') return convert(command);
   return command.steps.some(addsJobs) ? { ...command, steps: command.steps.map(convert) } : command;
@@ -35,9 +40,13 @@ export function withRandomJobIds(command: KvCommand, random: Pick<Random, 'bytes
 
 function addsJobs(
   step: KvStep,
-): step is Extract<KvStep, { op: 'putjobs' | 'addjobs' | 'enqueue' | 'putlinked' }> {
+): step is Extract<KvStep, { op: 'putjobs' | 'addjobs' | 'enqueue' | 'putlinked' | 'putstrict' }> {
   return (
-    (step.op === 'putjobs' || step.op === 'addjobs' || step.op === 'enqueue' || step.op === 'putlinked') &&
+    (step.op === 'putjobs' ||
+      step.op === 'addjobs' ||
+      step.op === 'enqueue' ||
+      step.op === 'putlinked' ||
+      step.op === 'putstrict') &&
     step.payloads.length > 0
   );
 }

@@ -17,7 +17,7 @@ interface Queue {
 }
 
 /**
- * Functions that convert a newer operation to its machine version 3 equivalent. The rows of the operation table refer to these
+ * Functions that convert a newer operation to its oldest equivalent. The rows of the operation table refer to these
  * functions. They are in a separate file because the typed API needs them too, and must not load the table.
  */
 export const FALLBACKS = {
@@ -32,6 +32,7 @@ export const FALLBACKS = {
     ({ op: 'settle', name, id, token, how: 'again', delay, reason }) as const,
   bury: ({ name, id, token, reason }: JobLease & { reason: string }) =>
     ({ op: 'settle', name, id, token, how: 'dead', delay: 0, reason }) as const,
+  putstrict: (put: object) => ({ ...put, op: 'putlinked' }) as const,
   takejobs({ name, terms, count }: Queue & { count: number }) {
     const { leaseMs: lease, attempts } = effectiveTerms(NO_TERMS, terms);
     return { op: 'take', name, lease, attempts, count } as const;

@@ -312,6 +312,24 @@ const addition = {
 };
 
 const batch = record({ name: oneOf('a', 'a', 'b', 'b', ''), run: oneOf(0, 0, 0, 0, 0, 1) });
+const linkedPut = {
+  ...addition,
+  at: optional(groupTime),
+  replaces: oneOf(false, false, false, true),
+  trace: text,
+  random: oneOf('', 'abcd'.repeat(16)),
+  batch: optional(batch),
+  after: optional(batch),
+  runsAnyway: boolean,
+  startWithin: optional(delay),
+  startBy: optional(groupTime),
+};
+
+const unneededRun: Value<number> = (source) => source.unneededRun;
+
+const BATCH_RESULTS = {
+  dropresults: { runs: list(either(unneededRun, token)) },
+} satisfies Partial<Generators>;
 
 const JOBS = {
   put: { name, delay, payloads: texts },
@@ -324,18 +342,9 @@ const JOBS = {
     trace: text,
     random: oneOf('', 'a', 'abcd'.repeat(16), '\xff'.repeat(64)),
   },
-  putlinked: {
-    ...addition,
-    at: optional(groupTime),
-    replaces: oneOf(false, false, false, true),
-    trace: text,
-    random: oneOf('', 'abcd'.repeat(16)),
-    batch: optional(batch),
-    after: optional(batch),
-    runsAnyway: boolean,
-    startWithin: optional(delay),
-    startBy: optional(groupTime),
-  },
+  putlinked: linkedPut,
+  putstrict: linkedPut,
+  openbatch: { name: oneOf('a', 'b', ''), keepMs: delay },
   cancelbatch: { batch, before: optional(id), running: boolean },
   getbatch: { batch, after: text, count },
   listbatches: { before: optional(token), count },
@@ -472,6 +481,7 @@ export const GENERATORS: Generators = {
   ...LOCKS,
   ...RATE_LIMITS,
   ...JOBS,
+  ...BATCH_RESULTS,
   ...SCHEDULES,
   ...STORED_SCHEDULES,
   ...SCRIPTS,
@@ -492,6 +502,7 @@ export const FAMILIES: readonly (readonly [operations: Partial<Generators>, crea
   [LOCKS, ['lock']],
   [RATE_LIMITS, ['limit']],
   [JOBS, ['addjobs', 'putlinked', 'takejobs']],
+  [BATCH_RESULTS, ['putlinked', 'takejobs', 'takejobs', 'finish', 'finish', 'drainjobs']],
   [SCHEDULES, ['declare']],
   [STORED_SCHEDULES, ['setschedules', 'fireschedules']],
   [SCRIPTS, ['effects']],

@@ -92,6 +92,7 @@ export class Sequence {
       return { context, command: null, jumpMs, leadMs: source.leadMs };
     }
     source.due = this.#machine.dueSchedules(Number.POSITIVE_INFINITY, 1).due[0] ?? source.due;
+    source.unneededRun = this.#machine.unneededResults(null).runs[0]?.run ?? source.unneededRun;
     const command = random.chance(0.15) ? this.#transaction() : this.#operation(random.pick(this.#commands));
     return {
       context,

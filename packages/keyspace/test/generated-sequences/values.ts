@@ -30,6 +30,8 @@ export class Source {
   schedule = { revision: 0, at: 0 };
   /** The stored schedule that is due first. */
   due: DueSchedule = { name: 'a', id: 'a', record: null, bytes: 0 };
+  /** A run of a batch whose results were unneeded at some time. */
+  unneededRun = 1;
   /** The ids of the stream entries that were delivered. */
   readonly entryIds = [0n];
   /** Generates a write that a script may issue. */

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import {
   decodeTakenJobs,
+  downgrade,
   type KvCommand,
   KvMachine,
   type KvQuery,
@@ -8,7 +9,7 @@ import {
   TOO_MUCH_WORK,
 } from '../../src/index.ts';
 import { NO_EXTRAS, NO_TERMS } from '../../src/types/jobs/job-options.ts';
-import { BATCHES_SAMPLE } from './batches.sample.ts';
+import { BATCHES_SAMPLE, OPENED_RUNS_SAMPLE } from './batches.sample.ts';
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 const bytesOf = (text = ''): Uint8Array => Uint8Array.from(Buffer.from(text, 'hex'));
@@ -28,6 +29,7 @@ class Bench {
   readonly machine = new KvMachine();
   readonly log: string[] = [];
   time = 1_000;
+  version: number = this.machine.version;
 
   apply(command: KvCommand) {
     this.log.push(hex(kvCommands.encode(command)));
@@ -48,6 +50,34 @@ class Bench {
 
   batch(name = 'b', count = 0) {
     return this.read({ op: 'getbatch', batch: named(name), after: '', count });
+  }
+
+  open(name: string, keepMs = 5_000) {
+    const result = this.apply({ op: 'openbatch', name, keepMs });
+    return { name, run: Number('value' in result && result.value) };
+  }
+
+  /** Opens a run, and completes one member with a result. */
+  openWithResult(name: string) {
+    const batch = this.open(name);
+    this.apply(put('q', 1, { op: 'putstrict', batch }));
+    this.apply({ op: 'finish', ...this.take('q'), result: '1' });
+    return batch;
+  }
+
+  get items(): string[] {
+    const snapshot = this.machine.createSnapshot();
+    return snapshot.items(0, snapshot.length).map(({ key, value }) => `${hex(key)} ${hex(value)}`);
+  }
+
+  install(items: readonly string[], version: number): void {
+    const snapshot = this.machine.emptySnapshot(version);
+    snapshot.append(
+      items
+        .map((item) => item.split(' '))
+        .map(([key, value]) => ({ key: bytesOf(key), value: bytesOf(value) })),
+    );
+    this.machine.installSnapshot(snapshot);
   }
 
   /** Ticks while the machine asks for it, and returns what `observe` sees after each tick. */
@@ -140,6 +170,83 @@ it('a run drops the results beyond 64 MiB', () => {
   expect(after(63)).toEqual([{ id: leases[64]?.id, queue: 'q', state: 'completed' }]);
 });
 
+it('a run gains no member between two pages of its cancellation', () => {
+  const bench = new Bench();
+  const batch = bench.open('b');
+  bench.apply(put('q', 1_200, { batch }));
+  bench.apply({ op: 'cancelbatch', batch, before: null, running: false });
+  const { items } = bench;
+  expect(bench.apply(put('q', 1, { batch, dedupKeys: ['d'] }))).toEqual({ kind: 'integer', value: 0 });
+  expect([bench.batch().batch.unfinished, bench.items]).toEqual([200, items]);
+});
+
+it('machine version 6 runs a strict put as putlinked, with its released error', () => {
+  const bench = Object.assign(new Bench(), { version: 6 });
+  expect(bench.apply(downgrade(put('q', 1, { op: 'putstrict', batch: { name: 'b', run: 1 } }), 6))).toEqual({
+    kind: 'error',
+    message:
+      'ERR run 1 of batch b was not found: put its members first, or create it with putAll([], { batch }). A batch is removed an hour after its last job',
+  });
+});
+
+describe('the results of a run', () => {
+  for (const link of ['batch', 'after'])
+    it.each(['waiting', 'running', 'dead'])(
+      `stay if a %s job has got it as ${link} since they were chosen`,
+      (state) => {
+        const bench = new Bench();
+        const batch = bench.openWithResult('b');
+        const runs = bench.machine.unneededResults(null).runs.map(({ run }) => run);
+        expect(runs).toEqual([batch.run]);
+        bench.apply(put('q', 1, { [link]: batch }));
+        if (state !== 'waiting') {
+          bench.machine.tick(bench);
+          const lease = bench.take('q');
+          if (state === 'dead') bench.apply({ op: 'bury', ...lease, reason: 'down', error: '' });
+        }
+        expect(bench.apply({ op: 'dropresults', runs })).toEqual({ kind: 'integer', value: 0 });
+        expect(bench.batch('b', 1).members).toMatchObject([{ result: '1' }]);
+        expect(bench.machine.unneededResults(null).runs).toEqual([]);
+      },
+    );
+
+  it('are listed oldest first, and are listed and dropped in bounded pages', () => {
+    const bench = new Bench();
+    const runs = Array.from({ length: 1_001 }, () => bench.openWithResult('b').run);
+    const first = bench.machine.unneededResults(null);
+    expect(first.runs.map(({ run }) => run)).toEqual(runs.slice(0, -1));
+    expect(bench.machine.unneededResults(first.next)).toEqual({
+      runs: [{ run: runs.at(-1), bytes: expect.any(Number), hasEnded: false, idleSince: bench.time }],
+      next: null,
+    });
+    expect(bench.apply({ op: 'dropresults', runs }).kind).toBe('error');
+    expect(bench.apply({ op: 'dropresults', runs: runs.slice(1) })).toEqual({
+      kind: 'integer',
+      value: 1_000,
+    });
+  });
+});
+
+describe('the sample of opened runs', () => {
+  it('has the same commands and checkpoint items', () => {
+    const bench = new Bench();
+    const { run } = bench.openWithResult('b');
+    bench.time = 3_000;
+    bench.apply({ op: 'dropresults', runs: [run] });
+    expect({ log: bench.log, items: bench.items }).toEqual(OPENED_RUNS_SAMPLE);
+  });
+
+  it('continues from its checkpoint, with its members and its retention', () => {
+    const bench = new Bench();
+    bench.install(OPENED_RUNS_SAMPLE.items, 7);
+    expect(bench.batch('b', 1).members).toEqual([{ id: expect.any(String), queue: 'q', state: 'completed' }]);
+    expect(bench.machine.nextDeadline(7)).toBe(6_000);
+    bench.time = 4_000;
+    bench.apply(put('q', 0, { batch: named('b') }));
+    expect(bench.machine.nextDeadline(7)).toBe(9_000);
+  });
+});
+
 describe('the sample of batches, steps and deadlines', () => {
   it('has the same commands and checkpoint items', () => {
     const bench = new Bench();
@@ -155,20 +262,12 @@ describe('the sample of batches, steps and deadlines', () => {
     bench.apply({ op: 'deletequeue', name: 'gone' });
     bench.apply(put('q', 1, { batch: named('c') }));
     bench.apply({ op: 'cancelbatch', batch: named('c'), before: null, running: true });
-    const snapshot = bench.machine.createSnapshot();
-    const items = snapshot.items(0, snapshot.length).map(({ key, value }) => `${hex(key)} ${hex(value)}`);
-    expect({ log: bench.log, items }).toEqual(BATCHES_SAMPLE);
+    expect({ log: bench.log, items: bench.items }).toEqual(BATCHES_SAMPLE);
   });
 
   it('continues from its checkpoint', () => {
     const bench = new Bench();
-    const snapshot = bench.machine.emptySnapshot(6);
-    snapshot.append(
-      BATCHES_SAMPLE.items
-        .map((item) => item.split(' '))
-        .map(([key, value]) => ({ key: bytesOf(key), value: bytesOf(value) })),
-    );
-    bench.machine.installSnapshot(snapshot);
+    bench.install(BATCHES_SAMPLE.items, 6);
     bench.time = 2_000;
     expect(bench.ticks(() => bench.batch('b', 9).members)).toMatchObject([
       [{ result: '1' }, { reason: 'down' }, { state: 'cancelled' }],

@@ -37,6 +37,28 @@ export function expensiveArguments(
   const existing = () => times(length, memberName);
   const fresh = () => times(length, (index) => `new:${index}`);
   const pairs = () => fresh().map((each) => [each, ''] as const);
+  const linkedPuts = (): Arguments['putlinked'] => [
+    {
+      name,
+      delay: 0,
+      terms: TERMS,
+      extras: { priority: 1, keepResultMs: 1, timeLimitMs: 1, backoff: null },
+      dedupUntil: 'finished',
+      dedupMs: null,
+      keys: fresh().slice(0, 10_000),
+      dedupKeys: fresh().slice(0, 10_000),
+      payloads: fresh().slice(0, 10_000),
+      at: null,
+      replaces: false,
+      trace: 't'.repeat(1_024),
+      random: '',
+      batch: BATCH,
+      after: null,
+      runsAnyway: false,
+      startWithin: 1,
+      startBy: null,
+    },
+  ];
   const repeated = [[key], [key, key], times(1_000, () => key), [key, 'absent']];
   const counts = [MAX, size >> 1, size >> 3, size >> 5];
   const samples = [-(2 ** 40), -4_000_000, -100_000, ...counts].map((count) => ({ key, seed, count }));
@@ -286,28 +308,10 @@ export function expensiveArguments(
         random: 'abcd'.repeat(length),
       },
     ],
-    putlinked: () => [
-      {
-        name,
-        delay: 0,
-        terms: TERMS,
-        extras: { priority: 1, keepResultMs: 1, timeLimitMs: 1, backoff: null },
-        dedupUntil: 'finished',
-        dedupMs: null,
-        keys: fresh().slice(0, 10_000),
-        dedupKeys: fresh().slice(0, 10_000),
-        payloads: fresh().slice(0, 10_000),
-        at: null,
-        replaces: false,
-        trace: 't'.repeat(1_024),
-        random: '',
-        batch: BATCH,
-        after: null,
-        runsAnyway: false,
-        startWithin: 1,
-        startBy: null,
-      },
-    ],
+    putlinked: linkedPuts,
+    putstrict: linkedPuts,
+    openbatch: () => [{ name: BATCH.name, keepMs: MAX }],
+    dropresults: () => [{ runs: times(1_000, (index) => index) }],
     cancelbatch: () => [{ batch: BATCH, before: null, running: true }],
     getbatch: () => [{ batch: BATCH, after: '', count: MAX }],
     listbatches: () => [{ before: null, count: MAX }],

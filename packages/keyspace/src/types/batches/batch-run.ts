@@ -2,7 +2,7 @@ import type { Database } from '../../operation/database.ts';
 import { coarseExpiry } from '../../operation/system/coarse-expiry.ts';
 import { newToken } from '../../operation/system/token.ts';
 import { decodeExpiry, encodeExpiry } from '../../storage/entries/number-text.ts';
-import { setAlarm } from '../jobs/alarms.ts';
+import { alarmOf, setAlarm } from '../jobs/alarms.ts';
 import { createdAt } from '../jobs/job-record.ts';
 import { PackedReader, packedText } from '../jobs/packed-text.ts';
 import { StoredPart } from '../jobs/stored-part.ts';
@@ -13,10 +13,10 @@ const NAMES_KEY = '#batches';
 /** This hash has the record of each run, oldest first. */
 export const RUNS_KEY = '#batch-runs';
 const MEMBERS_PREFIX = '#batch-members';
-const RESULTS_PREFIX = '#batch-results';
+export const RESULTS_PREFIX = '#batch-results';
 const HELD_PREFIX = '#batch-held';
 
-/** A run is kept this long after the last job that refers to it. */
+/** A run is kept this long after the last job that refers to it, unless it was opened and still awaits its held job. */
 const KEEP_RUN_MS = 3_600_000;
 /** A result that would take the results of its run beyond this size is dropped. */
 const MAX_RUN_RESULT_BYTES = 64 * 1024 * 1024;
@@ -62,6 +62,8 @@ function decodeRun(text: string) {
     phase: reader.number(),
     /** 1 while the held jobs of a cancelled run are being removed. */
     isCancelling: reader.number(),
+    /** The retention of a run that `openbatch` has started. Other runs have 0, which is not stored, as in machine version 6. */
+    keepMs: reader.number(),
   };
 }
 
@@ -103,11 +105,12 @@ export class BatchRun {
     return name !== '' && found.record.name === name ? found : null;
   }
 
-  static start(system: Database, name: string): BatchRun {
+  static start(system: Database, name: string, keepMs = 0): BatchRun {
     const run = new BatchRun(system, newToken(system));
     namesOf(system).set(name, String(run.id));
     run.#update((record) => {
       record.name = name;
+      record.keepMs = keepMs;
     });
     return run;
   }
@@ -122,6 +125,15 @@ export class BatchRun {
     return /* mark: cancel-ends-run */ phase === CANCELLED || (phase === DECIDED && unfinished === 0);
   }
 
+  get isCancelled(): boolean {
+    return this.record.phase === CANCELLED;
+  }
+
+  /** The group time of the last change, rounded up to a second. Only a run without references has one. */
+  get idleSince(): number {
+    return alarmOf(this.#system, this.#field, 'batch') - retentionOf(this.record);
+  }
+
   get view(): BatchView {
     const { name, unfinished, completed, failed } = this.record;
     const bytesOf = (prefix: string): number => this.#system.memoryOf(prefix + this.#field) ?? 0;
@@ -134,6 +146,7 @@ export class BatchRun {
       failed,
       held: this.#held.size,
       hasEnded: this.hasEnded,
+      isCancelled: this.isCancelled,
       bytes: bytesOf(MEMBERS_PREFIX) + bytesOf(RESULTS_PREFIX) + bytesOf(HELD_PREFIX),
     };
   }
@@ -221,13 +234,14 @@ export class BatchRun {
   }
 
   /** The alarm is due at once if held jobs can be decided. A run without references has an alarm for its removal. Other runs have none. */
-  renewAlarm({ unfinished, isCancelling, references } = this.record): void {
+  renewAlarm(record = this.record): void {
+    const { unfinished, isCancelling, references } = record;
     const { time } = this.#system;
     const canDecide =
       /* mark: awaited-members */ (unfinished === 0 || isCancelling === 1) && this.#held.size > 0;
     const removal =
       /* mark: run-references */ references === 0
-        ? coarseExpiry(time + /* mark: run-retention */ KEEP_RUN_MS)
+        ? coarseExpiry(time + retentionOf(record))
         : Number.POSITIVE_INFINITY;
     setAlarm(this.#system, this.#field, canDecide ? time : removal, 'batch');
   }
@@ -235,9 +249,18 @@ export class BatchRun {
   #update(change: (record: RunRecord) => void): void {
     const { record } = this;
     change(record);
-    this.#runs.set(this.#field, packedText(...Object.values(record)));
+    const parts = Object.values(record);
+    if (record.keepMs === 0) parts.pop();
+    this.#runs.set(this.#field, packedText(...parts));
     this.renewAlarm(record);
   }
+}
+
+/** Returns how long a run without references is kept after its last change, in milliseconds. */
+function retentionOf({ keepMs, phase }: RunRecord): number {
+  return keepMs > 0 && phase === OPEN
+    ? /* mark: opened-retention */ keepMs
+    : /* mark: run-retention */ KEEP_RUN_MS;
 }
 
 function namesOf(system: Database): StoredPart {

@@ -1,9 +1,10 @@
 import type { Database } from '../../operation/database.ts';
-import { boolean, optional, position, text } from '../../operation/fields.ts';
+import { boolean, optional, position, text, type ValueOf } from '../../operation/fields.ts';
 import { defineCommand } from '../../operation/operation.ts';
-import { error, type KvError } from '../../operation/result.ts';
+import { error, type KvError, type KvResult, NO } from '../../operation/result.ts';
 import { each, type Touches } from '../../operation/touches.ts';
-import { type Addition, additionError, addJobs, enqueueFields } from '../jobs/add.ts';
+import { FALLBACKS } from '../fallbacks.ts';
+import { additionError, addJobs, enqueueFields } from '../jobs/add.ts';
 import { milliseconds, record } from '../jobs/fields.ts';
 import { LINKED_JOB_WORK } from '../jobs/job-options.ts';
 import { StoredQueue } from '../jobs/stored-queue.ts';
@@ -13,7 +14,7 @@ import { type Links, MAX_BATCH_NAME_BYTES, MAX_LINKED_JOBS_PER_PUT, type RunRefe
 /** The memory of a job's links, notes and deadline, and of its entries in its runs, apart from their texts. */
 const LINKED_JOB_BYTES = 256;
 
-const BAD_NAME = error(`ERR the name of a batch has 1 to ${MAX_BATCH_NAME_BYTES} bytes`);
+export const BAD_NAME = error(`ERR the name of a batch has 1 to ${MAX_BATCH_NAME_BYTES} bytes`);
 const TOO_MANY_JOBS = error(
   `ERR this put can add at most ${MAX_LINKED_JOBS_PER_PUT} jobs: use several calls`,
 );
@@ -22,60 +23,100 @@ const DEBOUNCED = error('ERR debounceMs cannot be combined with batch or after')
 
 export const runReference = record({ name: text, run: position });
 
+const fields = {
+  ...enqueueFields,
+  batch: optional(runReference),
+  after: optional(runReference),
+  runsAnyway: boolean,
+  startWithin: optional(milliseconds),
+  startBy: optional(milliseconds),
+};
+
+type LinkedPut = { readonly [Name in keyof typeof fields]: ValueOf<(typeof fields)[Name]> };
+
+/** The two puts differ only in their result for a cancelled run. */
+const LINKED_PUT = {
+  touches: ({ name, batch, after }: LinkedPut): Touches => [
+    ['put', name],
+    ...each('batch', namesOf(batch, after)),
+  ],
+  grows: true,
+  copiedBytes: ({ name, batch, after, trace, payloads }: LinkedPut) =>
+    ([name, trace, ...namesOf(batch, after)].join('').length + LINKED_JOB_BYTES) * (payloads.length + 1),
+  cost: (_: Database, { payloads, dedupKeys }: LinkedPut) => ({
+    work: Math.max((payloads.length + 1) * LINKED_JOB_WORK, dedupKeys.length),
+  }),
+  batches: false,
+  fields,
+  events: null,
+} as const;
+
 /**
  * Like `enqueue`, with these additions:
  *
  * - The jobs become members of `batch`. The put starts a run if it names none, and the newest has ended. It does so without payloads too.
  *   It starts none if it has only duplicates, or no payloads and only `dedupKeys` that are held.
- * - The jobs are held until `after` has no unfinished member.
+ * - From machine version 7, a put whose `batch` has the number of a cancelled run changes nothing, and returns 0.
+ * - The jobs are held until `after` has no unfinished member. An opened run refuses them once it is cancelled.
  * - A job dies unless it is taken within `startWithin` milliseconds, and before the calendar time `startBy`.
  */
 export const putlinked = defineCommand({
+  ...LINKED_PUT,
   op: 'putlinked',
   number: 249,
   since: 6,
-  touches: ({ name, batch, after }): Touches => [['put', name], ...each('batch', namesOf(batch, after))],
-  grows: true,
-  copiedBytes: ({ name, batch, after, trace, payloads }) =>
-    ([name, trace, ...namesOf(batch, after)].join('').length + LINKED_JOB_BYTES) * (payloads.length + 1),
-  cost: (_, { payloads, dedupKeys }) => ({
-    work: Math.max((payloads.length + 1) * LINKED_JOB_WORK, dedupKeys.length),
-  }),
-  batches: false,
-  fields: {
-    ...enqueueFields,
-    batch: optional(runReference),
-    after: optional(runReference),
-    runsAnyway: boolean,
-    startWithin: optional(milliseconds),
-    startBy: optional(milliseconds),
-  },
-  events: null,
-  run({ system }, command) {
-    const { batch, after, payloads, startWithin, startBy } = command;
-    const invalid = payloads.length > MAX_LINKED_JOBS_PER_PUT ? TOO_MANY_JOBS : additionError(command);
-    if (invalid !== null) return invalid;
-    const links = batch === null && after === null ? null : resolveLinks(system, command);
-    if (links !== null && 'kind' in links) return links;
-    const deadline = startWithin === null && startBy === null ? null : { startWithin, startBy };
-    return addJobs(system, command, '', links, deadline);
-  },
+  run: ({ system }, command) => addLinkedJobs(system, command, () => NO),
 });
+
+/** Like `putlinked`, but returns an error if `batch` has the number of a cancelled run, so that a transaction is rolled back. */
+export const putstrict = defineCommand({
+  ...LINKED_PUT,
+  op: 'putstrict',
+  number: 207,
+  since: 7,
+  fallback: FALLBACKS.putstrict,
+  run: ({ system }, command) => addLinkedJobs(system, command, /* mark: strict-put */ wasCancelled),
+});
+
+/** Returns the result of a put into a cancelled run. */
+type IfCancelled = (batch: RunReference) => KvResult;
+
+function addLinkedJobs(system: Database, command: LinkedPut, ifCancelled: IfCancelled): KvResult {
+  const { batch, after, payloads, startWithin, startBy } = command;
+  const invalid = payloads.length > MAX_LINKED_JOBS_PER_PUT ? TOO_MANY_JOBS : additionError(command);
+  if (invalid !== null) return invalid;
+  const links = batch === null && after === null ? null : resolveLinks(system, command, ifCancelled);
+  if (links !== null && 'kind' in links) return links;
+  const deadline = startWithin === null && startBy === null ? null : { startWithin, startBy };
+  return addJobs(system, command, '', links, deadline);
+}
+
+export function isBadName({ length }: string): boolean {
+  return length === 0 || length > MAX_BATCH_NAME_BYTES;
+}
 
 function namesOf(...references: readonly (RunReference | null)[]): string[] {
   return references.flatMap((reference) => reference?.name ?? []);
 }
 
-/** Returns the runs to which the put's jobs will refer. It starts a run only after all checks, because a refused put must change nothing. */
-function resolveLinks(system: Database, command: Addition & Links): Links | KvError {
+/** Returns the runs to which the put's jobs will refer, or the result of a put that adds none. It starts a run only after all checks, because a refused put must change nothing. */
+function resolveLinks(system: Database, command: LinkedPut, ifCancelled: IfCancelled): Links | KvResult {
   const { batch, after, runsAnyway, payloads, dedupKeys } = command;
-  if (namesOf(batch, after).some(({ length }) => length === 0 || length > MAX_BATCH_NAME_BYTES))
-    return BAD_NAME;
+  if (namesOf(batch, after).some(isBadName)) return BAD_NAME;
   if (batch?.name === after?.name) return OWN_BATCH;
   if (command.replaces) return DEBOUNCED;
   const [found, awaited] = [batch && BatchRun.find(system, batch), after && BatchRun.find(system, after)];
-  if (after !== null && awaited === null) return notFound(after);
-  if (batch !== null && batch.run !== 0 && found === null) return notFound(batch);
+  if (
+    batch !== null &&
+    batch.run !== 0 &&
+    found?.isCancelled &&
+    system.version >= /* mark: final-cancel-since */ 7
+  )
+    return ifCancelled(batch);
+  if (after !== null && awaited === null) return notFound(system, after);
+  if (batch !== null && batch.run !== 0 && found === null) return notFound(system, batch);
+  if (awaited?.isCancelled && /* mark: refuses-after */ awaited.record.keepMs > 0)
+    return wasCancelled(awaited.view);
 
   const queue = new StoredQueue(system, command.name);
   const holders = (payloads.length > 0 ? payloads : dedupKeys).map((_, place) =>
@@ -107,8 +148,23 @@ function resolveLinks(system: Database, command: Addition & Links): Links | KvEr
   };
 }
 
-function notFound({ name, run }: RunReference): KvError {
+function wasCancelled({ name, run }: RunReference): KvError {
   return error(
-    `ERR ${run === 0 ? '' : `run ${run} of `}batch ${name} was not found: put its members first, or create it with putAll([], { batch }). A batch is removed an hour after its last job`,
+    `ERR no job was added: run ${run} of batch ${name} was cancelled; start a new run with batch.open()`,
+  );
+}
+
+function notFound({ version }: Database, { name, run }: RunReference): KvError {
+  const text = `ERR ${run === 0 ? '' : `run ${run} of `}batch ${name} was not found`;
+  if (version < 7)
+    return error(
+      `${text}: put its members first, or create it with putAll([], { batch }). A batch is removed an hour after its last job`,
+    );
+  const advice =
+    run === 0
+      ? 'put its members first, or start it with batch.open()'
+      : 'start a new run with batch.open(); if a step has recorded this run, put a new job, because a requeued one keeps its steps';
+  return error(
+    `${text}: ${advice}. An opened run waits keepMs for its held job, and any other run is removed an hour after its last job`,
   );
 }

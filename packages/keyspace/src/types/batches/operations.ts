@@ -1,21 +1,51 @@
 import type { Database } from '../../operation/database.ts';
 import { boolean, natural, optional, position, text } from '../../operation/fields.ts';
 import { defineCommand, defineQuery } from '../../operation/operation.ts';
-import { type Touches, touchesAll } from '../../operation/touches.ts';
+import { error } from '../../operation/result.ts';
+import { needs, type Touches, touchesAll } from '../../operation/touches.ts';
 import { encodeExpiry } from '../../storage/entries/number-text.ts';
 import { cancelJob, lastIds } from '../jobs/control.ts';
+import { milliseconds } from '../jobs/fields.ts';
 import { MAX_JOBS_PER_ENTRY, MoveBudget } from '../jobs/job-options.ts';
 import { findJob, json, MAX_PAGE_BYTES } from '../jobs/queries.ts';
 import { StoredPart } from '../jobs/stored-part.ts';
 import { StoredQueue } from '../jobs/stored-queue.ts';
 import { BatchRun, RUNS_KEY } from './batch-run.ts';
 import { decideHeldJobs } from './batch-ticks.ts';
-import { putlinked, runReference } from './linked-put.ts';
+import { BAD_NAME, isBadName, putlinked, putstrict, runReference } from './linked-put.ts';
+import { dropresults } from './unneeded-results.ts';
 import type { BatchPage, CancelledPage, MemberView, RunReference } from './views.ts';
 
 const ABOVE_ALL_IDS = '\xff';
+/** The memory of a run's record, name and alarm, apart from their texts. */
+const RUN_BYTES = 256;
+
+const BAD_RETENTION = error('ERR keepMs of a batch must be at least 1');
 
 const touchesBatch = ({ batch }: { readonly batch: RunReference }): Touches => [['batch', batch.name]];
+
+/**
+ * Starts a run, which becomes the newest of its name, and returns its number. Until a job has waited for the run, it is kept for `keepMs`
+ * after its last job or put. Earlier runs are unaffected.
+ */
+const openbatch = defineCommand({
+  op: 'openbatch',
+  number: 206,
+  since: 7,
+  touches: needs('batch'),
+  grows: true,
+  copiedBytes: () => RUN_BYTES,
+  step: false,
+  batches: false,
+  fields: { name: text, keepMs: milliseconds },
+  events: null,
+  run({ system }, { name, keepMs }) {
+    if (isBadName(name)) return BAD_NAME;
+    if (keepMs < 1) return BAD_RETENTION;
+    const run = /* mark: opened-run */ BatchRun.start(system, name, keepMs);
+    return { kind: 'integer', value: run.id };
+  },
+});
 
 /**
  * Cancels a bounded number of a run's jobs: first those that it holds, and then the members whose ids are less than `before`, newest first.
@@ -100,5 +130,5 @@ const listbatches = defineQuery({
   },
 });
 
-export const batchCommands = [putlinked, cancelbatch] as const;
+export const batchCommands = [putlinked, putstrict, openbatch, cancelbatch, dropresults] as const;
 export const batchQueries = [getbatch, listbatches] as const;

@@ -43,6 +43,8 @@ export interface BatchView extends RunReference {
   /** The number of jobs that wait for the run. */
   readonly held: number;
   readonly hasEnded: boolean;
+  /** A node of release 0.5.0 omits this field. */
+  readonly isCancelled?: boolean;
   /** The estimated memory of the lists of members and held jobs, with the results. */
   readonly bytes: number;
 }
