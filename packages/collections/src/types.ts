@@ -5,7 +5,14 @@ export type { CallOptions, ReadConsistency, ReadOptions } from './calls/call-opt
 export type { Changed, Condition, Exchanged, Seen } from './calls/results.ts';
 export type { Name } from './calls/stored-text.ts';
 export type { CloseOptions, Collections } from './facade/collections.ts';
-export type { Batch, BatchCancelled, BatchMember, BatchOptions, BatchStatus } from './jobs/model/batch.ts';
+export type {
+  Batch,
+  BatchCancelled,
+  BatchMember,
+  BatchOpenOptions,
+  BatchOptions,
+  BatchStatus,
+} from './jobs/model/batch.ts';
 export type { CancelOptions } from './jobs/model/cancel-options.ts';
 export type { JobError } from './jobs/model/job-error.ts';
 export type { FailedAttempt, JobInfo, JobState, JobStatus } from './jobs/model/job-info.ts';

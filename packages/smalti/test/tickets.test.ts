@@ -67,6 +67,8 @@ describe('a client with a ticket', PATIENT, () => {
       () => queue.put(1, { batch: 'ada:1', after: foreign }),
       () => client.transaction((tx) => tx.on(queue).put(1, { batch: 'bob:1' })),
       () => client.queue('other').put(1, { batch: 'ada:1' }),
+      () => queue.put(1, { batch: client.batch('bob:1', { run: 1 }) }),
+      () => foreign.open(),
       () => foreign.status(),
       () => foreign.cancel(),
     ];
@@ -74,7 +76,8 @@ describe('a client with a ticket', PATIENT, () => {
     const job = await queue.take();
     await job?.done({ result: await job.step('resize', () => 'small') });
     expect((await member.batch('bob:1').members().next()).value).toMatchObject({ result: 'small' });
-    const { ids } = await queue.putAll([1, 2], { batch: 'ada:1', startWithinMs: 60_000 });
+    const batch = await client.batch('ada:1').open();
+    const { ids } = await queue.putAll([1, 2], { batch, startWithinMs: 60_000 });
     await queue.put(3, { after: 'ada:1' });
     expect(ids?.map((id) => id.split('-')[1])).not.toEqual(['0', '1']);
     expect(await client.batch('ada:1').cancel()).toMatchObject({ cancelled: 3 });

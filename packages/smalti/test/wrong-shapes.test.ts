@@ -232,7 +232,7 @@ const CALLS: { readonly [Name in keyof Objects]: Calls<Objects[Name]> } = {
   rateLimiter: { consume: ['k', call], refund: ['k', call], reset: ['k', call], get: ['k', read] },
   topic: { publish: ['v', call], subscribe: [call] },
   lock: { acquire: [call], tryAcquire: [call], run: [noop, call], holders: [read] },
-  batch: { status: [read], members: [read], cancel: [call] },
+  batch: { open: [{ ...call, keepMs: 1_000 }], status: [read], members: [read], cancel: [call] },
   job: { done: [call], retry: [100, call], extend: [call] },
   // These two take objects of the API itself, which the test replaces as a whole.
   tx: { on: [whole({})], done: [whole({} as Untyped), 'v'] },

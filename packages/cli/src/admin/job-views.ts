@@ -121,7 +121,7 @@ function showBatches({ batches }: BatchListing): string {
     name,
     String(run),
     timeCell(createdAt),
-    hasEnded ? 'ended' : 'open',
+    batch.isCancelled ? 'cancelled' : hasEnded ? 'ended' : 'open',
     `${completed}/${completed + unfinished + failed}`,
     ...[unfinished, failed, batch.held].map(String),
     showBytes(batch.bytes),

@@ -224,16 +224,17 @@ export class Collections {
   }
 
   /**
-   * Returns a batch of jobs, to read or cancel it. The option `batch` of `put` creates a batch.
+   * Returns a batch of jobs, to open, read or cancel a run of it.
    *
    * @example
    * ```ts
    * import type { Collections } from '@smalti/collections';
    *
    * declare const smalti: Collections;
-   * await smalti.queue('images').putAll(['a.png', 'b.png'], { batch: 'album-17' });
-   * await smalti.queue('albums').put(17, { after: 'album-17' });
-   * console.log(await smalti.batch('album-17').status());
+   * const batch = await smalti.batch('album-17').open();
+   * await smalti.queue('images').putAll(['a.png', 'b.png'], { batch });
+   * await smalti.queue('albums').put(17, { after: batch });
+   * console.log(await batch.status());
    * ```
    */
   batch<R = unknown>(name: string, options: BatchOptions = {}): Batch<R> {

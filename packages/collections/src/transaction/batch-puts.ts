@@ -2,7 +2,9 @@ import type { KvStep } from '@smalti/keyspace/wire';
 import { toText } from '../calls/stored-text.ts';
 import type { Job } from '../jobs/worker/job.ts';
 
-type LinkedPut = Extract<KvStep, { readonly op: 'putlinked' }>;
+type LinkedPut = Extract<KvStep, { readonly op: 'putlinked' | 'putstrict' }>;
+
+const isLinkedPut = (step: KvStep): step is LinkedPut => step.op === 'putlinked' || step.op === 'putstrict';
 
 /**
  * Makes all puts of a transaction that name one batch refer to the same run, although its steps are applied one after another:
@@ -15,13 +17,13 @@ export function withSharedRuns<Written extends { readonly step: KvStep }>(
   written: readonly Written[],
   completed: readonly Job<unknown>[],
 ): readonly Written[] {
-  if (!written.some(({ step }) => step.op === 'putlinked')) return written;
+  if (!written.some(({ step }) => isLinkedPut(step))) return written;
   const runs = new Map(completed.map(({ batch }) => [batch?.name, batch?.run]));
   const pin = (to: LinkedPut['batch']) => to && { ...to, run: to.run || (runs.get(toText(to.name)) ?? 0) };
   const awaited = new Set<string | undefined>();
   const starts = new Map<string, Written & { readonly step: { readonly dedupKeys: string[] } }>();
   const pinned = written.map((each) => {
-    if (each.step.op !== 'putlinked') return each;
+    if (!isLinkedPut(each.step)) return each;
     const step = { ...each.step, batch: pin(each.step.batch), after: pin(each.step.after) };
     if (step.batch?.run === 0 && awaited.has(step.batch.name)) {
       const id = JSON.stringify([step.batch.name, step.name]);

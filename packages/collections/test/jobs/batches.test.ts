@@ -2,8 +2,12 @@ import { describe, expect, it } from 'vitest';
 import { type Job, UnrecoverableError } from '../../src/index.ts';
 import { later, three } from '../locks/lock-bench.ts';
 
-function group() {
+const HOUR_MS = 3_600_000;
+const WEEK_MS = 168 * HOUR_MS;
+
+function group(version?: number) {
   const { sim, bench, a, b, c } = three();
+  bench.version = version ?? bench.version;
   // This timer keeps the simulation from skipping ahead while it waits for a read.
   const beat = (): unknown => c.node.clock.setTimer(50, beat);
   beat();
@@ -17,9 +21,9 @@ function group() {
 
 type Group = ReturnType<typeof group>;
 
-function scenario(title: string, run: (all: Group) => Promise<void>): void {
+function scenario(title: string, run: (all: Group) => Promise<void>, version?: number): void {
   it(title, async () => {
-    const all = group();
+    const all = group(version);
     await all.sim.complete(run(all));
   });
 }
@@ -268,6 +272,182 @@ scenario(
     await batch.cancel();
     expect(await listOf(batch.members())).toMatchObject([{ resultDropped: true }, { state: 'cancelled' }]);
   },
+);
+
+describe('an opened run', () => {
+  scenario('remembers its members through idle hours, until an hour after its held job', async (all) => {
+    const { bench, parts, wholes, take } = all;
+    const batch = await all.batch.open();
+    await parts.cancel((await parts.put('cancelled', { batch })).id);
+    for (const result of ['early', 'late']) {
+      await parts.put('part', { batch });
+      await (await take()).done({ result });
+      bench.jump(2 * HOUR_MS);
+    }
+    await wholes.put('whole', { after: batch, onBatchFailure: 'run' });
+    const job = await take(wholes);
+    expect(await job.after?.status()).toMatchObject({ completed: 2, failed: 1, cancelled: false });
+    expect((await listOf(job.after?.members())).map(({ result }) => result)).toEqual([
+      undefined,
+      'early',
+      'late',
+    ]);
+    await job.done();
+    bench.jump(HOUR_MS + 2_000);
+    expect(await batch.status()).toBeUndefined();
+  });
+
+  scenario("inherits neither the members nor the keys of Monday's abandoned run", async (all) => {
+    const { parts, wholes, take } = all;
+    const produce = async () => {
+      const batch = await all.batch.open();
+      const dedupKey = (value: string) => `${batch.run}:${value}`;
+      await parts.putAll(['a', 'b', 'c'], { batch, dedupKey, dedupUntil: { afterMs: WEEK_MS } });
+      return batch;
+    };
+    const monday = await produce();
+    await all.kill();
+    await (await take()).done();
+    await (await take()).retry(WEEK_MS);
+    await wholes.put('tuesday', { after: await produce() });
+    for (let count = 0; count < 3; count++) await (await take()).done();
+    expect(await (await take(wholes)).after?.status()).toMatchObject({ total: 3, completed: 3 });
+    expect(await monday.status()).toMatchObject({ failed: 1, completed: 1, unfinished: 1 });
+  });
+
+  for (const keepMs of [60_000, undefined])
+    scenario(
+      `is kept for ${keepMs ?? 'a week of'} ms after its last put, and then refuses puts`,
+      async (all) => {
+        const batch = await all.batch.open(keepMs === undefined ? {} : { keepMs });
+        for (let count = 0; count < 2; count++) {
+          await all.parts.putAll([], { batch });
+          all.bench.jump((keepMs ?? WEEK_MS) - 5_000);
+        }
+        expect(await batch.status()).toMatchObject({ total: 0, ended: false });
+        all.bench.jump(10_000);
+        for (const options of [{ batch }, { after: batch }])
+          await expect(all.parts.put('late', options)).rejects.toThrow(
+            /was not found.*put a new job.*keepMs/,
+          );
+      },
+    );
+
+  scenario(
+    'takes over its name, and keeps it when an older run is removed',
+    async ({ bench, parts, batch }) => {
+      const older = await batch.open({ keepMs: 1_000 });
+      const newer = await older.open({ keepMs: Number.MAX_SAFE_INTEGER });
+      bench.jump(5_000);
+      await parts.put('part', { batch: 'b' });
+      expect([await older.status(), await batch.status()]).toMatchObject([
+        undefined,
+        { run: newer.run, total: 1 },
+      ]);
+    },
+  );
+
+  scenario('releases its held job if it is empty', async ({ wholes, take, batch }) => {
+    await wholes.put('whole', { after: await batch.open() });
+    expect((await take(wholes)).value).toBe('whole');
+  });
+
+  scenario('needs a valid keepMs', async ({ batch }) => {
+    for (const keepMs of [0, -1, Number.NaN, Number.POSITIVE_INFINITY, 'week'])
+      await expect(batch.open({ keepMs } as never)).rejects.toMatchObject({ code: 'BAD_OPTION' });
+    expect(await batch.status()).toBeUndefined();
+  });
+});
+
+describe('a cancelled run', () => {
+  const growths: Record<string, (all: Group, job: Job<string>) => Promise<unknown>> = {
+    put: async ({ parts }, job) => {
+      expect(await parts.put('more', { batch: job.batch, dedupKey: 'd' })).toMatchObject({
+        changed: false,
+        id: null,
+      });
+      await job.done();
+    },
+    'putAll on another queue': ({ wholes }, job) =>
+      wholes.putAll(['a', 'b'], { batch: job.batch }).then(() => job.done()),
+    'a held member': ({ wholes }, job) =>
+      wholes.put('held', { batch: job.batch, after: 'other' }).then(() => job.done()),
+    'a transaction': async ({ smalti, parts }, job) => {
+      const transacted = await smalti.transaction((tx) => {
+        tx.on(parts).put('by handle', { batch: job.batch });
+        tx.on(parts).put('by name', { batch: 'b' });
+        tx.done(job);
+      });
+      expect(transacted).toMatchObject({ applied: true, jobIds: [null, null] });
+    },
+  };
+  for (const [how, grow] of Object.entries(growths))
+    for (const running of [false, true])
+      scenario(`gains no member through ${how}, with running: ${running}`, async (all) => {
+        const { parts, wholes, batch } = all;
+        await parts.put('root', { batch: running ? await batch.open() : 'b' });
+        const job = await all.take();
+        await batch.cancel({ running });
+        await grow(all, job);
+        expect(await batch.status()).toMatchObject({ total: 1, completed: 1, cancelled: true });
+        expect([await parts.size(), await wholes.size()]).toEqual([0, 0]);
+        expect((await parts.put('free key', { dedupKey: 'd' })).changed).toBe(true);
+      });
+
+  scenario('gains no member through a requeued one', async ({ parts, take, kill, batch }) => {
+    const { id } = await parts.put('root', { batch: 'b' });
+    await kill();
+    await batch.cancel();
+    await parts.retry(id);
+    await parts.put('more', { batch: (await take()).batch });
+    expect(await batch.status()).toMatchObject({ total: 1, cancelled: true });
+  });
+
+  scenario('refuses every handle but job.batch, and rolls a transaction back', async (all) => {
+    const { smalti, parts, wholes } = all;
+    const opened = await all.batch.open();
+    await wholes.put('whole', { after: opened });
+    const job = await all.take(wholes);
+    await opened.cancel();
+    const refusal = { code: 'REJECTED', message: expect.stringContaining('of batch b was cancelled') };
+    for (const batch of [opened, smalti.batch('b', { run: opened.run }), job.after]) {
+      await expect(parts.put('part', { batch })).rejects.toMatchObject(refusal);
+      const transaction = smalti.transaction((tx) => {
+        tx.on(parts).put('part', { batch });
+        tx.done(job);
+      });
+      await expect(transaction).rejects.toMatchObject(refusal);
+    }
+    expect([await parts.size(), await wholes.size()]).toEqual([0, 1]);
+  });
+
+  scenario('refuses held jobs only if it was opened', async ({ parts, wholes, take, batch }) => {
+    const opened = await batch.open();
+    await parts.put('part', { batch: opened });
+    const job = await take();
+    await batch.cancel();
+    for (const after of [opened, 'b', job.batch])
+      await expect(wholes.put('whole', { after })).rejects.toThrow('was cancelled');
+    await parts.put('next run', { batch });
+    await batch.cancel();
+    expect((await wholes.put('whole', { after: 'b' })).changed).toBe(true);
+  });
+});
+
+scenario(
+  'an upgrade to machine version 7 allows open, and closes the runs that were cancelled',
+  async (all) => {
+    const { bench, smalti, parts } = all;
+    await expect(all.batch.open()).rejects.toThrow('open needs version 7 of the state machine');
+    await parts.putAll([], { batch: 'b' });
+    const batch = smalti.batch('b', { run: (await all.batch.status())?.run });
+    await batch.cancel();
+    expect((await parts.put('part', { batch })).changed).toBe(true);
+    bench.version = 7;
+    await batch.open();
+    await expect(parts.put('part', { batch })).rejects.toThrow('was cancelled');
+  },
+  6,
 );
 
 describe('a deadline for starting', () => {

@@ -111,6 +111,8 @@ describe('the commands on queues, schedules and locks', () => {
     );
     for (const selection of [delayed, ['reports', job.id]])
       expect((await smalti('retry-jobs', ...selection)).out).toMatch(/^retried 0 jobs.* for a batch/);
+    work.apply({ op: 'cancelbatch', batch: { name: 'import', run: 0 }, before: null, running: false });
+    expect((await smalti('batches', 'import')).out).toMatch(/import .* cancelled +1\/3/);
   });
 
   it('change queues, jobs and schedules', async () => {

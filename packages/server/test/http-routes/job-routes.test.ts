@@ -486,7 +486,7 @@ it('/batches lists the runs of a name, newest first, and finds each', async () =
   const newer = await page('limit=1');
   const older = await page(`limit=1&after=${newer.next}`);
   expect(newer.batches).toMatchObject([{ name: 'ü/1', unfinished: 1, createdAt: work.group.time }]);
-  expect(older).toMatchObject({ batches: [{ failed: 1, hasEnded: true }], next: null });
+  expect(older).toMatchObject({ batches: [{ failed: 1, hasEnded: true, isCancelled: true }], next: null });
   const only = `batch=${newer.batches[0]?.encodedName}`;
   expect((await page(only)).batches).toEqual(newer.batches);
   expect((await page(`${only}&run=${older.batches[0]?.run}`)).batches).toEqual(older.batches);

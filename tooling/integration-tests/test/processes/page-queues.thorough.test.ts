@@ -241,7 +241,7 @@ describe('queues, schedules and locks in the dashboard', { ...needs('chromium'),
     expect(await textOf(progress)).toBe('1 of 3 completedopen');
     await follow(page, 'Batches');
     await cell(page, 'night', 'Progress').waitFor();
-    expect(await progress.allTextContents()).toEqual(['1 of 3 completedopen', '0 of 1 completedended']);
+    expect(await progress.allTextContents()).toEqual(['1 of 3 completedopen', '0 of 1 completedcancelled']);
     expect(await barriersIn(page)).toEqual([]);
     await picture(page, 'batches');
     await page.setViewportSize(PHONE.viewport);

@@ -9,18 +9,26 @@ import {
 } from '@smalti/keyspace/wire';
 import { dateOf } from '../../backend/keyspace-client.ts';
 import type { Backend } from '../../backend/state-view.ts';
-import type { ReadOptions } from '../../calls/call-options.ts';
+import { CALL_OPTIONS, type CallOptions, callOf, type ReadOptions } from '../../calls/call-options.ts';
 import { badOption, toNumber, wholeNumber } from '../../calls/option-checks.ts';
-import { type Changed, parseJson } from '../../calls/results.ts';
+import { type Changed, integerOf, parseJson } from '../../calls/results.ts';
 import { toStored, toText } from '../../calls/stored-text.ts';
 import { StoredKey } from '../../keys/stored-key.ts';
 import { type CancelOptions, readCancelOptions } from './cancel-options.ts';
 import { type JobState, storedJson } from './job-info.ts';
+import { milliseconds } from './job-options.ts';
+import { demandFeature } from './needed-version.ts';
 
 /** The options of `batch`. */
 export interface BatchOptions {
   /** Selects one run, such as the `batchRun` or `afterRun` of a job's status. Default: the newest run at the time of each call. */
   readonly run?: number | undefined;
+}
+
+/** The options of {@link Batch.open}. */
+export interface BatchOpenOptions extends CallOptions {
+  /** How long the run waits for its held job, in milliseconds after its last put or job. Default: a week. */
+  readonly keepMs?: number;
 }
 
 /** The progress of one run of a batch. */
@@ -40,6 +48,8 @@ export interface BatchStatus {
   readonly held: number;
   /** True if the next put with this batch's name starts a new run. */
   readonly ended: boolean;
+  /** True if the run was cancelled. A node of release 0.5.0 always reports false. */
+  readonly cancelled: boolean;
 }
 
 /** A job of a batch. */
@@ -50,7 +60,7 @@ export interface BatchMember<R = unknown> {
   readonly state: JobState;
   /** The value that the handler of a completed member has returned. The field is absent if `resultDropped` is set. */
   readonly result?: R;
-  /** Set if the result was too large or not JSON, or if memory or the run's space for results was full, or if `cancel` has freed it. */
+  /** Set if the result was too large or not JSON, or if memory or the run's space for results was full, or if `cancel` or a shortage of memory has freed it. */
   readonly resultDropped?: true;
   /** Why the member died, while it is in the dead-letter queue. */
   readonly reason?: string;
@@ -66,6 +76,10 @@ export interface BatchCancelled extends Changed {
 }
 
 const MEMBERS_PER_PAGE = 1_000;
+const DEFAULT_KEEP_MS = 7 * 86_400_000;
+
+/** The handles that `job.batch` has returned. */
+const memberHandles = new WeakSet<Batch>();
 
 /** A named group of jobs from any queues, for which other jobs can wait. `R` is the type of the members' results. */
 export class Batch<R = unknown> {
@@ -83,7 +97,32 @@ export class Batch<R = unknown> {
     this.#reference = reference;
   }
 
-  /** Returns the counts; undefined if the batch does not exist, or was removed an hour after its last job. */
+  /**
+   * Starts a new run, and returns its handle for the options `batch` and `after`. Earlier runs are unaffected. A put with the handle is
+   * refused once the run is cancelled or removed. A step cannot store a handle, so let it return the handle's `run`.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * const batch = await smalti.batch('nightly').open();
+   * await smalti.queue('exports').putAll(['users', 'orders'], { batch });
+   * await smalti.queue('reports').put('exported', { after: batch });
+   * ```
+   *
+   * @throws SmaltiError `REJECTED` before version 7 of the state machine is active.
+   */
+  async open(options: BatchOpenOptions = {}): Promise<Batch<R>> {
+    const [at, { name }] = [this.#at, this.#reference];
+    const read = at.options(options, { ...CALL_OPTIONS, keepMs: true });
+    const keepMs = milliseconds(at.where, 'keepMs', read.keepMs ?? DEFAULT_KEEP_MS, 1);
+    await demandFeature(at, 'open', callOf(read));
+    const { result } = await at.execute({ op: 'openbatch', name, keepMs }, callOf(read));
+    return new Batch(at.client, { name, run: integerOf(result) });
+  }
+
+  /** Returns the counts; undefined if the run does not exist, or has been removed. */
   async status(options: ReadOptions = {}): Promise<BatchStatus | undefined> {
     const page = await this.#page(this.#reference, '', 0, options);
     if (page === null) return undefined;
@@ -95,6 +134,7 @@ export class Batch<R = unknown> {
       createdAt: dateOf(this.#at.client, createdAt),
       ...counts,
       ended: hasEnded,
+      cancelled: page.batch.isCancelled === true,
     };
   }
 
@@ -118,7 +158,8 @@ export class Batch<R = unknown> {
 
   /**
    * Cancels the jobs that wait for the batch, and its waiting and delayed members. A large batch takes many log entries, to each of which
-   * `timeoutMs` applies, and workers go on meanwhile. A run without live or dead jobs drops its results.
+   * `timeoutMs` applies, and workers go on meanwhile. The run accepts no more members, but the batches for which its members wait
+   * are not cancelled. A run without live or dead jobs drops its results.
    */
   async cancel(options: CancelOptions = {}): Promise<BatchCancelled> {
     const { running, call } = readCancelOptions(this.#at.where, options);
@@ -142,6 +183,21 @@ export class Batch<R = unknown> {
     const { result } = await this.#at.query({ op: 'getbatch', batch: { name, run }, after, count }, options);
     return parseJson<BatchPage | null>(result);
   }
+}
+
+/** Marks the handle of a job's own run. A put with it adds nothing to a cancelled run, and does not throw, so that the job can complete. */
+export function asMemberHandle(batch: Batch | undefined): Batch | undefined {
+  if (batch !== undefined) memberHandles.add(batch);
+  return batch;
+}
+
+/**
+ * Returns the operation for a put with this `batch` option. At machine version 6 the node may be too old to decode `putstrict`. While the
+ * version is unknown the put is strict, and the node downgrades it if necessary.
+ */
+export function linkedPutOp(client: Backend, batch: string | Batch | undefined): 'putlinked' | 'putstrict' {
+  const isStrict = batch instanceof Batch && batch.run !== undefined && !memberHandles.has(batch);
+  return isStrict && client.machineVersion?.() !== 6 ? 'putstrict' : 'putlinked';
 }
 
 function memberOf<R>({ id, queue, state, result, reason, after }: MemberView): BatchMember<R> {

@@ -132,9 +132,24 @@ export interface PutOptions<V = unknown> extends CallOptions, JobOptions, Produc
    * number of milliseconds whatever happens to the job. Default `finished`.
    */
   readonly dedupUntil?: 'finished' | 'started' | { readonly afterMs: number };
-  /** Makes the jobs members of the batch with this name, and creates the batch if needed. `job.batch` adds them to that job's run. */
+  /**
+   * Makes the jobs members of a batch. A handle from `batch.open()` selects its run, and the put is refused if that run is cancelled or
+   * removed. `job.batch` selects that job's run, and adds nothing if it is cancelled.
+   *
+   * A name joins the newest run, and keeps it open for another held job. If that run has ended or is removed, the put starts a new one. An
+   * empty put does so too, but a put of only duplicates does not while the last run is kept. In a transaction that completes a member of the
+   * batch, the name stands for `job.batch`.
+   *
+   * A put with `batch` or `after` is refused whole if a live or dead job with another batch, run or `after` holds one of its `dedupKey`s. A
+   * duplicate never joins a new run, so make `batch.run` a part of each key. Neither option can be combined with `debounceMs`. A debounced
+   * put that replaces a job keeps its membership and its hold, replaces its deadline, and drops its steps.
+   */
   readonly batch?: string | Batch | undefined;
-  /** Holds the jobs until this batch has no unfinished member. Put the members first, or in the same transaction. */
+  /**
+   * Holds the jobs until this batch has no unfinished member. Put the members first, or in the same transaction. A name selects the newest
+   * run, even if it has ended. A run from `batch.open()` refuses the put once it is cancelled, also as `job.batch`: a member that puts the
+   * held job should check `cancelled` in the status first, or its attempts fail.
+   */
   readonly after?: string | Batch | undefined;
   /** If a member of `after` has failed, the held jobs `die` too, or `run` anyway. Default `die`. */
   readonly onBatchFailure?: 'die' | 'run';

@@ -10,6 +10,7 @@ export const SINCE = {
   'an interval schedule': 6,
   'pausing or resuming a schedule': 6,
   step: 6,
+  open: 7,
 } as const;
 
 export type Feature = keyof typeof SINCE;

@@ -13,8 +13,8 @@ import { type Changed, integerOf } from '../../calls/results.ts';
 import { toStored } from '../../calls/stored-text.ts';
 import { warnOfAccidentalKey, warnOnce } from '../../calls/warnings.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
-import { Batch, runReferenceOf } from './batch.ts';
 import { warnOfCappedBackoff, warnOfEarlyDeadline, warnOfTimestamp } from './ineffective-options.ts';
+import { Batch, linkedPutOp, runReferenceOf } from './batch.ts';
 import {
   type JobKey,
   type JobOptions,
@@ -196,7 +196,7 @@ function linkedFieldsOf<V>(at: StoredKey, options: PutOptions<V>, delayMs: numbe
     throw badOption(where, 'startBy', options.startBy, 'later than runAt');
   warnOfEarlyDeadline(at, { delayMs, runAt, startWithin, startBy }, options.debounceMs !== undefined);
   return {
-    op: 'putlinked',
+    op: linkedPutOp(at.client, options.batch),
     batch,
     after,
     runsAnyway: onBatchFailure === 'run',

@@ -13,7 +13,7 @@ import { toNumber } from '../../calls/option-checks.ts';
 import type { Condition } from '../../calls/results.ts';
 import { toText } from '../../calls/stored-text.ts';
 import type { Values } from '../../keys/values.ts';
-import { Batch } from '../model/batch.ts';
+import { asMemberHandle, Batch } from '../model/batch.ts';
 import { warnOfIneffective, warnOfTimestamp } from '../model/ineffective-options.ts';
 import { failureOf, statedFailure } from '../model/job-error.ts';
 import { type FailedAttempt, failedAttemptsOf, storedJson } from '../model/job-info.ts';
@@ -117,7 +117,7 @@ export class Job<V> {
 
   /** The run of the batch of which this job is a member. */
   get batch(): Batch | undefined {
-    return this.#linked('batch');
+    return asMemberHandle(this.#linked('batch'));
   }
 
   /** The run of the batch for which this job has waited. It has the counts and the members' results. */

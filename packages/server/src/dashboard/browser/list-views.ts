@@ -95,9 +95,9 @@ const batches = new LiveTable<BatchSummary>(byId('batches-view'), [
   { title: 'Started', cell: ({ createdAt }) => occurrence(Math.min(createdAt, now)) },
   {
     title: 'Progress',
-    cell: ({ completed, failed, unfinished, hasEnded }) => ({
+    cell: ({ completed, failed, unfinished, hasEnded, isCancelled }) => ({
       text: `${count(completed)} of ${count(completed + failed + unfinished)} completed`,
-      detail: hasEnded ? 'ended' : 'open',
+      detail: isCancelled ? 'cancelled' : hasEnded ? 'ended' : 'open',
     }),
   },
   batchCount('Unfinished', 'unfinished'),
