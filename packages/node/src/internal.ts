@@ -77,6 +77,7 @@ export { NO_KEY, PORTLESS_ID, PORTLESS_KEY } from './runtime/no-peer-port.ts';
 export type { NodeDeps } from './runtime/node-deps.ts';
 export { type GroupNaming, groupsNamed, groupsOf } from './runtime/open-node.ts';
 export { type StartStage, startStage } from './runtime/readiness.ts';
+export { createResultTrimmer } from './runtime/result-trimmer.ts';
 export { servedCheckpoints } from './runtime/served-checkpoints.ts';
 export { WatchedLeases } from './runtime/watched-leases.ts';
 export { serveSchedules } from './schedules/schedule-service.ts';

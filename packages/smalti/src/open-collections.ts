@@ -5,6 +5,7 @@ import {
   broadcastEvents,
   brokerOf,
   CommandTracer,
+  createResultTrimmer,
   gatewayOf,
   serveSchedules,
   TypedCalls,
@@ -27,7 +28,8 @@ export interface CollectionsPlatform {
  * Returns the typed API for a group that the program has joined itself with `createNode`. `machine` must be the `KvMachine` that the
  * program joined with. Most programs use `openSmalti` instead.
  *
- * Stored schedules fire while the leader is a process that has made this call, so make it on every voter.
+ * Stored schedules fire, and unneeded results of batches are dropped, while the leader is a process that has made this call. So make
+ * it on every voter.
  */
 export function openCollections(
   group: KvGroup,
@@ -40,8 +42,16 @@ export function openCollections(
   const node = { group, machine, ports: platform };
   const calls = new TypedCalls(group, gatewayOf(node), platform.clock);
   const { clock, random, logger } = platform;
-  const schedules = serveSchedules(node, { clock, random, logger: toLogger(logger) });
-  if (schedules !== null) void broadcastEvents(group.events(), [schedules]).finally(() => schedules.close());
+  const ports = { clock, random, logger: toLogger(logger) };
+  const schedules = serveSchedules(node, ports);
+  if (schedules !== null) {
+    const trimmer = createResultTrimmer(node, ports);
+    trimmer?.poll();
+    void broadcastEvents(group.events(), [schedules]).finally(() => {
+      schedules.close();
+      trimmer?.close();
+    });
+  }
   return new Collections(clientOf({ group, machine, calls, tracer: spans }, platform));
 }
 

@@ -57,6 +57,7 @@ export class NodeMemory implements KvMemory {
   readonly #closed = new AbortController();
   #limit: number | null;
   #group: KvGroup | null = null;
+  #onReport: (() => void) | undefined;
   #timer: Timer;
   #collectAt = 0;
   #futileCollections = 0;
@@ -87,8 +88,9 @@ export class NodeMemory implements KvMemory {
     this.#timer = this.#scheduleTick();
   }
 
-  /** Starts reporting to the group. */
-  serve(group: KvGroup): void {
+  /** Starts reporting to the group. `onReport` is called after each report: periodically, and when the state has grown. */
+  serve(group: KvGroup, onReport?: () => void): void {
+    this.#onReport = onReport;
     this.#group = group;
     this.#report();
     // The stream throws when the group fails, which the node reports itself.
@@ -244,6 +246,7 @@ export class NodeMemory implements KvMemory {
     this.#reportAbove = memory + (free > 0 ? Math.min(step, free) : step);
     this.#reportBelow = memory - (free > 0 ? step : Math.min(step, 1 - free));
     this.#group?.memory.report(use);
+    this.#onReport?.();
     if (free > 0) return;
     this.#warn(use);
     // Deleted data stays in the process until it is collected, so deletes trigger the next garbage collection early.

@@ -53,6 +53,7 @@ import type { NodeDeps } from './node-deps.ts';
 import { NodeDirectory } from './node-directory.ts';
 import { type NodeTransport, type OpenNode, openMemoryNode, openNode, openTransport } from './open-node.ts';
 import { awaitedPeers, Readiness, whyWaiting } from './readiness.ts';
+import { createResultTrimmer } from './result-trimmer.ts';
 import { servedCheckpoints } from './served-checkpoints.ts';
 import { Shutdown, STOPPING_NODE } from './shutdown.ts';
 import { WatchedLeases } from './watched-leases.ts';
@@ -480,7 +481,9 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     const { clock } = platform;
     this.group = group as GroupOf<Machine>;
     this.calls = new TypedCalls(group, gatewayOf<unknown>(this), clock) as CallsTo<Machine>;
-    this.memory?.serve(group);
+    const trimmer = this.memory && createResultTrimmer(this as NodeService, platform);
+    if (trimmer) this.#shutdown.closers.push(async () => trimmer.close());
+    this.memory?.serve(group, () => trimmer?.check());
     this.overview.serve(group);
     const lastStart = {
       heard: ({ type }: GroupEvent) => {

@@ -236,3 +236,24 @@ it('stored schedules fire in a group that the program has joined itself', async 
   await sim.runFor(3_500);
   expect(await sim.complete(digests.size())).toBeGreaterThanOrEqual(3);
 });
+
+it('the leader drops unneeded results of batches on all replicas when a follower is short of memory', async () => {
+  const { cluster, sim, leader, member } = await start({ version: 7 });
+  const smalti = collectionsOf(leader);
+  const queue = smalti.queue<string>('parts');
+  const produce = async (values: string[]) => {
+    const batch = await smalti.batch('b').open();
+    await queue.putAll(values, { batch });
+    await (await queue.take())?.done({ result: 'result' });
+    return batch;
+  };
+  const batches = [await sim.complete(produce(['done'])), await sim.complete(produce(['done', 'waiting']))];
+  member.group.memory.report({ used: 60 * MIB, limit: 64 * MIB });
+  await cluster.until('the drop', () =>
+    [leader, ...cluster.others(leader)].every(
+      ({ machine }) => machine.unneededResults(null).runs.length === 0,
+    ),
+  );
+  const firsts = await sim.complete(Promise.all(batches.map((batch) => batch.members().next())));
+  expect(firsts).toMatchObject([{ value: { resultDropped: true } }, { value: { result: 'result' } }]);
+});
