@@ -16,7 +16,6 @@ import { toStored, toText } from '../../calls/stored-text.ts';
 import { StoredKey } from '../../keys/stored-key.ts';
 import { type CancelOptions, readCancelOptions } from './cancel-options.ts';
 import { type JobState, storedJson } from './job-info.ts';
-import { milliseconds } from './job-options.ts';
 import { demandFeature } from './needed-version.ts';
 
 /** The options of `batch`. */
@@ -116,7 +115,7 @@ export class Batch<R = unknown> {
   async open(options: BatchOpenOptions = {}): Promise<Batch<R>> {
     const [at, { name }] = [this.#at, this.#reference];
     const read = at.options(options, { ...CALL_OPTIONS, keepMs: true });
-    const keepMs = milliseconds(at.where, 'keepMs', read.keepMs ?? DEFAULT_KEEP_MS, 1);
+    const keepMs = at.whole('keepMs', Math.ceil(toNumber(at.where, 'keepMs', read.keepMs ?? DEFAULT_KEEP_MS)), 1);
     await demandFeature(at, 'open', callOf(read));
     const { result } = await at.execute({ op: 'openbatch', name, keepMs }, callOf(read));
     return new Batch(at.client, { name, run: integerOf(result) });
