@@ -1,5 +1,5 @@
 import { deepStrictEqual, fail, ok } from 'node:assert';
-import { decodeTakenJobs, type KvCommand, KvMachine, type KvResult } from '@smalti/keyspace';
+import { decodeTakenJobs, type KvCommand, KvMachine, type KvResult, needsVersion } from '@smalti/keyspace';
 import { NO_EXTRAS, type RunReference } from '@smalti/keyspace/wire';
 import { BatchOracle, KEEP_RUN_MS } from '@smalti/simulation/batch-oracle';
 import { SimRandom } from '@smalti/simulator';
@@ -8,9 +8,11 @@ const QUEUES = ['p', 'q', 'r'];
 /** A member of a batch never waits for a later one in this list, because a cycle would hold its jobs by design. */
 const BATCHES = ['a', 'b', 'c', 'd'];
 const TERMS = { attempts: 1_000, leaseMs: 600, maxLostLeases: 3 };
-const STEPS = 600;
+const STEPS = 900;
+/** The state machine has version 6 before this step. */
+const UPGRADE_STEP = 300;
 
-type Put = Extract<KvCommand, { op: 'putlinked' }>;
+type Put = Extract<KvCommand, { op: 'putlinked' | 'putstrict' }>;
 
 /** Applies random operations on batches, steps and deadlines to a real state machine. The oracle judges each of them, and each tick. */
 export class BatchRun {
@@ -26,6 +28,7 @@ export class BatchRun {
   #machine = new KvMachine();
   #time = 1_000_000;
   #leadMs = 0;
+  #version = 6;
 
   constructor(seed: number) {
     this.#random = new SimRandom(`batches ${seed}`);
@@ -53,9 +56,11 @@ export class BatchRun {
       [1, () => this.#transact()],
       [3, () => this.#change()],
       [2, () => this.#disturb()],
+      [2, () => this.#manageRuns()],
     ];
     const actions = weighted.flatMap(([weight, action]) => Array.from({ length: weight }, () => action));
     for (let step = 0; step < STEPS; step++) {
+      if (step === UPGRADE_STEP) this.#version = this.#machine.version;
       this.#time += random.below(40);
       // Commands can reach the log before a tick that is due.
       if (random.chance(0.5)) this.#tickIfDue();
@@ -68,22 +73,22 @@ export class BatchRun {
   }
 
   get #context() {
-    return { time: this.#time, version: this.#machine.version };
+    return { time: this.#time, version: this.#version };
   }
 
   #apply(command: KvCommand): KvResult {
     const machine = this.#machine;
     const result = machine.apply(machine.commands.decode(machine.commands.encode(command)), this.#context);
-    this.#oracle.observe({ machine, time: this.#time, leadMs: this.#leadMs, command, result });
+    this.#oracle.observe({ machine, ...this.#context, leadMs: this.#leadMs, command, result });
     return result;
   }
 
   /** Like a leader, this ticks only when the state machine asks for it. */
   #tickIfDue(): void {
     const machine = this.#machine;
-    if ((machine.nextDeadline(machine.version) ?? Infinity) > this.#time) return;
+    if ((machine.nextDeadline(this.#version) ?? Infinity) > this.#time) return;
     machine.tick(this.#context);
-    this.#oracle.observe({ machine, time: this.#time, leadMs: this.#leadMs });
+    this.#oracle.observe({ machine, ...this.#context, leadMs: this.#leadMs });
   }
 
   #text(): string {
@@ -98,7 +103,7 @@ export class BatchRun {
 
   #reference(name: string): RunReference {
     const runs = [...this.#oracle.ledger.runs].flatMap((each) => (each.name === name ? each.run : []));
-    return { name, run: this.#random.chance(0.15) ? this.#random.pick([1, ...runs]) : 0 };
+    return { name, run: this.#random.chance(0.25) ? this.#random.pick([1, ...runs]) : 0 };
   }
 
   #put(): Put {
@@ -107,7 +112,7 @@ export class BatchRun {
     const [lower = '', upper = ''] = [random.pick(BATCHES), random.pick(BATCHES)].sort();
     const isHeld = random.chance(0.5);
     return {
-      op: 'putlinked',
+      op: this.#version >= 7 && random.chance(0.3) ? 'putstrict' : 'putlinked',
       name: random.pick(QUEUES),
       delay: random.pick([0, 0, 0, 300]),
       terms: TERMS,
@@ -187,14 +192,25 @@ export class BatchRun {
     this.#apply(random.pick<KvCommand>([{ op: 'changejob', name, id, how: 'retry' }, ...others]));
   }
 
+  /** Cancels or opens a run, or asks to drop the results of all runs, as a leader with an outdated choice could. */
+  #manageRuns(): void {
+    const random = this.#random;
+    const batch = this.#reference(random.pick(BATCHES));
+    const command = random.pick<KvCommand>([
+      { op: 'cancelbatch', batch, before: null, running: random.chance(0.5) },
+      { op: 'openbatch', name: batch.name, keepMs: random.pick([500, 1.5 * KEEP_RUN_MS, 1.5 * KEEP_RUN_MS]) },
+      { op: 'dropresults', runs: [1, ...[...this.#oracle.ledger.runs].map(({ run }) => run)] },
+    ]);
+    if (needsVersion(command) <= this.#version) this.#apply(command);
+  }
+
   #disturb(): void {
     const random = this.#random;
-    const [name, batch] = [random.pick(QUEUES), this.#reference(random.pick(BATCHES))];
+    const name = random.pick(QUEUES);
     const keepDead = [random.pick([0, 500]), random.pick([null, 0, 1])] as const;
     random.pick<() => unknown>([
       () => this.#apply({ op: 'drainjobs', name, before: null }),
       () => this.#apply({ op: 'deletequeue', name }),
-      () => this.#apply({ op: 'cancelbatch', batch, before: null, running: random.chance(0.5) }),
       () =>
         this.#apply({
           op: 'setlimits',

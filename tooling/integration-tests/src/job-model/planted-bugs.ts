@@ -152,6 +152,10 @@ export const BUGS: readonly Bug[] = [
     },
     'retry-releases': { what: 'Retrying a held job releases it', marks: { 'retry-keeps-hold': 'true' } },
     'requeue-skips-hold': { what: 'A requeued job is not held again', marks: { 'requeue-holds': 'false' } },
+    'cancelled-run-holds': {
+      what: 'An opened run accepts a held job after its cancellation',
+      marks: { 'refuses-after': '0' },
+    },
     'hour-ends-hold': {
       what: 'A run in use gets the alarm for its expiry',
       seed: 25,
@@ -226,6 +230,37 @@ export const BUGS: readonly Bug[] = [
     'run-expires-early': {
       what: 'A run is kept for a second instead of an hour',
       marks: { 'run-retention': '1_000' },
+    },
+    'opened-run-expires-early': {
+      what: 'An opened run is kept for an hour at most',
+      marks: { 'opened-retention': 'Math.min(keepMs, KEEP_RUN_MS)' },
+    },
+    'open-joins-old-run': {
+      what: 'Opening a batch continues its newest run',
+      marks: {
+        'opened-run': 'BatchRun.find(system, { name, run: 0 }) ?? BatchRun.start(system, name, keepMs)',
+      },
+    },
+    'final-cancel-at-version-6': {
+      what: 'A cancelled run ignores puts at version 6',
+      marks: { 'final-cancel-since': '6' },
+    },
+    'drops-needed-results': {
+      what: 'A run to which a job refers loses its results',
+      marks: { 'needed-results': '0' },
+    },
+  }),
+  ...foundBy(batches, /cancelled-runs-stop:/, {
+    'cancelled-run-grows': { what: 'A cancelled run accepts members', marks: { 'final-cancel-since': '8' } },
+    'strict-put-is-silent': {
+      what: "A cancelled run drops a producer's jobs without an error",
+      marks: { 'strict-put': '() => NO' },
+    },
+  }),
+  ...foundBy('packages/node/test/runtime/result-trimmer.test.ts', /oldest results first/, {
+    'drops-newest-results': {
+      what: 'The newest results are dropped first',
+      marks: { 'drop-order': 'runs.toReversed()' },
     },
   }),
   ...foundBy(batches, /deadlines-hold:/, {

@@ -17,6 +17,9 @@ const OUTAGE_CODES = new Set([
   'REMOVED',
 ]);
 
+/** A group activates a new state machine version within this time after the upgrade of its last member. */
+const ACTIVATION_MS = 1_000;
+
 /** One process of the application, on a member or on a client. */
 export class App {
   /** The host's name and the number of its process, such as `c1.2`. */
@@ -105,10 +108,12 @@ export class App {
   /** Returns undefined if the call fails because of an outage. Any other error fails the run. */
   async attempt<T>(call: Promise<T>): Promise<T | undefined> {
     const { world } = this.#cluster;
+    const calledAt = world.sim.now;
     try {
       return await call;
     } catch (error) {
-      if (error instanceof SmaltiError && this.#isExpected(error)) world.count(`error ${error.code}`);
+      if (error instanceof SmaltiError && this.#isExpected(error, calledAt))
+        world.count(`error ${error.code}`);
       else if (this.isAlive)
         world.fail('no-unexpected-error', `a call of ${this.id} has thrown ${describe(error)}`);
       return undefined;
@@ -173,11 +178,13 @@ export class App {
     this.#stop.abort();
   }
 
-  #isExpected({ code, message }: SmaltiError): boolean {
+  #isExpected({ code, message }: SmaltiError, calledAt: number): boolean {
     const { shape, faults } = this.#cluster.world.plan;
     if (code === 'OUT_OF_MEMORY') return shape.hasMemoryLimit || faults.includes('full-node');
     if (code === 'SESSION_UNKNOWN') return faults.some((name) => name.startsWith('session-'));
-    if (code === 'REJECTED') return shape.machineVersion === 3 && message.includes('needs version');
+    const isUpgrading = faults.includes('upgrade') && calledAt < this.#cluster.upgradeEndedAt + ACTIVATION_MS;
+    if (code === 'REJECTED')
+      return (shape.machineVersion === 3 || isUpgrading) && message.includes('needs version');
     // A client's probe judges whether it was right to give up.
     return code === 'DENIED' ? this.state === 'failed' : OUTAGE_CODES.has(code);
   }

@@ -80,6 +80,8 @@ export class Cluster {
   lastProbeAt = 0;
   /** The state machine version of the nodes that start from now on; null for the newest. */
   machineVersion: number | null;
+  /** When the fault `upgrade` had restarted the last member; infinite before. */
+  upgradeEndedAt = Number.POSITIVE_INFINITY;
   /** The probability of each kind of fault in a request to the archive. */
   archiveFaults = 0.01;
   /** The largest error that a fault has given to any wall clock. */

@@ -26,7 +26,8 @@ const PAIRS = [
 const SHAPE_VALUES: { readonly [Key in keyof Shape]-?: readonly Shape[Key][] } = {
   durable: [0, 1, 3, 5],
   isEmbedded: [true, false],
-  machineVersion: [3, 4, null],
+  // Version 6 has batches during an upgrade. Version 5 is left to the fresh seeds of a thorough run.
+  machineVersion: [3, 4, 6, null],
   tuning: ['default', 'small', 'quick'],
   credential: ['password', 'ticket'],
   hasArchive: [true],

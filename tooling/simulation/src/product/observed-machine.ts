@@ -10,6 +10,8 @@ export interface Entry {
   readonly time: number;
   /** How far group time is ahead of calendar time. */
   readonly leadMs?: number;
+  /** The active state machine version. */
+  readonly version: number;
   readonly command?: KvCommand;
   readonly result?: KvResult;
   /** The forward jump of group time since the previous entry. It does not count towards the expiry of leases. */
@@ -83,6 +85,6 @@ export class ObservedMachine extends KvMachine {
   #applied({ at, time, version = 1 }: KvContext, rest: Pick<Entry, 'command' | 'result' | 'jumpMs'>): void {
     const index = at?.index ?? 0;
     this.keptFrom = Math.min(this.keptFrom, index);
-    this.#observe({ index, machine: this, time, leadMs: this.calendarLead(version) ?? 0, ...rest });
+    this.#observe({ index, machine: this, time, version, leadMs: this.calendarLead(version) ?? 0, ...rest });
   }
 }

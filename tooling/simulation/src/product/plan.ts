@@ -13,7 +13,7 @@ export interface Shape {
   /** True if the application also runs inside the members. */
   readonly isEmbedded: boolean;
   /** The state machine version of the nodes until their first deploy; null for the newest. */
-  readonly machineVersion: 3 | 4 | null;
+  readonly machineVersion: 3 | 4 | 5 | 6 | null;
   /** `small`: checkpoints are frequent, and the log and the buffers are short. `quick`: elections are quick, and few calls may be in flight. */
   readonly tuning: 'default' | 'small' | 'quick';
   readonly hasArchive: boolean;
@@ -134,7 +134,7 @@ export function drawPlan(seed: number): Plan {
   const random = new SimRandom(`plan ${seed}`);
   const isLiveness = seed % 4 === 0;
   let shape = drawShape(random, isLiveness);
-  const threats = namesOf(GENERAL_FAULTS, ({ threatens }) => threatens?.(shape) === true);
+  const threats = () => namesOf(GENERAL_FAULTS, ({ threatens }) => threatens?.(shape) === true);
   const excludes = (a: string, b: string) => WORKLOADS.get(a)?.excludes?.includes(b) === true;
   const draw = (names: string[], count: number) => random.shuffle(names).slice(0, count);
 
@@ -144,9 +144,10 @@ export function drawPlan(seed: number): Plan {
     ({ isDemandedBy, since = 3 }) => !isDemandedBy && since <= (shape.machineVersion ?? since),
   );
   for (const name of draw(drawable, 1 + random.below(4)))
-    if (![...workloads, ...threats].some((other) => excludes(name, other) || excludes(other, name)))
+    if (![...workloads, ...threats()].some((other) => excludes(name, other) || excludes(other, name)))
       workloads.push(name);
   shape = { ...shape, ...drawExtras(new SimRandom(`features ${seed}`), shape, workloads) };
+  shape = { ...shape, ...drawUpgrade(new SimRandom(`upgrade ${seed}`), shape) };
   for (const name of namesOf(WORKLOADS, ({ isDemandedBy }) => isDemandedBy?.(shape) === true))
     if (!workloads.some((other) => excludes(other, name))) workloads.push(name);
   const used = Math.max(...workloads.map((name) => WORKLOADS.get(name)?.uses ?? 0));
@@ -163,7 +164,7 @@ export function drawPlan(seed: number): Plan {
     seed,
     shape,
     workloads,
-    faults: [...new Set([...faults, ...threats])],
+    faults: [...new Set([...faults, ...threats()])],
     lanes: shape.durable === 0 ? 1 : 1 + random.below(3),
     isLiveness,
     restores: shape.hasArchive && shape.durable > 0 && random.chance(0.6),
@@ -222,6 +223,13 @@ function drawExtras(random: SimRandom, shape: Shape, workloads: readonly string[
     // Few shapes can have full memory, under which batches must go on.
     hasBatches: random.chance(hasMemoryLimit ? 0.6 : 0.3) && machineVersion === null,
   };
+}
+
+/** Lets most clusters with batches start at an older version. The fault `upgrade` restarts no ephemeral member, and dated jobs need version 6. */
+function drawUpgrade(random: SimRandom, { hasBatches, ephemeral, hasDatedJobs }: Shape): Partial<Shape> {
+  if (!hasBatches || ephemeral > 0) return {};
+  const oldest = hasDatedJobs ? 6 : 5;
+  return { machineVersion: random.pick([oldest, 6, 6, oldest, null] as const) };
 }
 
 function namesOf<T>(all: ReadonlyMap<string, T>, matches: (each: T) => boolean): string[] {

@@ -936,6 +936,16 @@ export const BUGS: readonly Bug[] = [
       marks: { 'run-retention': '1_000' },
     },
   }),
+  ...foundBy(
+    forced(['batches'], ['upgrade', 'crash'], { clients: 2, machineVersion: 6 }),
+    /^cancelled-runs-stop:/,
+    {
+      'cancelled-run-grows': {
+        what: 'A cancelled run accepts members after an upgrade',
+        marks: { 'final-cancel-since': '8' },
+      },
+    },
+  ),
   ...foundBy(batches, /^deadlines-hold:/, {
     'late-job-starts': { what: 'A take ignores the deadline', marks: { 'take-checks-deadline': 'false' } },
   }),

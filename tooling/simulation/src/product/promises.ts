@@ -252,7 +252,13 @@ export const PROMISES = {
   'batches-are-counted': {
     subject: 'Jobs',
     text: 'The counts and results of a batch match its members.',
-    conditions: 'A run expires an hour after its last job. Results can be dropped.',
+    conditions:
+      'A run expires an hour after its last job, but an opened one awaits its held job for `keepMs`. A stored result is dropped only if no job refers to its run.',
+  },
+  'cancelled-runs-stop': {
+    subject: 'Jobs',
+    text: 'A cancelled run of a batch gains no member.',
+    conditions: 'Machine version 7 is active. A put by name starts a new run.',
   },
   'steps-are-kept': {
     subject: 'Jobs',

@@ -3,6 +3,7 @@ import { decodeJobNotes, decodeSteps, decodeTakenJobs, type RunReference } from 
 import type { PromiseName } from '../promises.ts';
 
 type Step<Op> = Extract<KvStep, { readonly op: Op }>;
+type LinkedPut = Step<'putlinked' | 'putstrict'>;
 
 /** Receives the broken promises, and the situations that were reached. */
 export interface Reporter {
@@ -15,6 +16,10 @@ export interface Run extends RunReference {
   /** True if a job has stopped waiting for the run since the last put by its name. */
   isDecided: boolean;
   isCancelled?: boolean;
+  /** The retention of a run that was opened. */
+  readonly keepMs?: number;
+  /** The state machine version at the start of the run. */
+  readonly version: number;
   /** The last group time at which a job or a command referred to the run. */
   usedAt: number;
 }
@@ -66,6 +71,7 @@ export class BatchLedger {
   readonly trimmedQueues = new Set<string>();
   time = 0;
   leadMs = 0;
+  version = 0;
   readonly #newest = new Map<string, Run>();
   readonly #reporter: Reporter;
 
@@ -77,16 +83,29 @@ export class BatchLedger {
     return [...this.jobs.values()].filter(matches);
   }
 
+  /** Returns the members that have a result, unless a job refers to their run. */
+  unneededResultsOf(run: Run): LedgerJob[] {
+    if (this.where(({ batch, after }) => batch === run || after === run).length > 0) return [];
+    return run.members.filter(({ result }) => result);
+  }
+
   isLate({ deadline }: LedgerJob): boolean {
     return deadline !== null && (this.time >= deadline.at || this.time - this.leadMs >= deadline.date);
   }
 
   /** @param newestRunOf returns the number that the state machine has given to the newest run of a batch. */
   record(step: KvStep, result: KvResult, newestRunOf: (name: string) => number): void {
-    if (step.op === 'putlinked' && result.kind === 'error') this.#refused(step);
+    if (step.op === 'putlinked' || step.op === 'putstrict') {
+      if (this.#meetsCancelledRun(step)) {
+        this.#checkTurnedAway(step, result);
+        return;
+      }
+      if (result.kind === 'error') this.#refused(step);
+    }
     if (result.kind === 'error') return;
     switch (step.op) {
       case 'putlinked':
+      case 'putstrict':
       case 'enqueue':
         this.#put(step, result, newestRunOf);
         break;
@@ -106,6 +125,15 @@ export class BatchLedger {
         break;
       case 'setlimits':
         if (step.keepDead !== null) this.trimmedQueues.add(step.name);
+        break;
+      case 'openbatch':
+        this.#reporter.count('opened run');
+        this.#start({ name: step.name, run: Number('value' in result && result.value), keepMs: step.keepMs });
+        break;
+      case 'dropresults':
+        for (const run of this.runs)
+          if (step.runs.includes(run.run) && this.#dropUnneededResults(run))
+            this.#reporter.count('dropped results');
         break;
       case 'cancelbatch':
         this.#cancelRun(this.#find(step.batch));
@@ -128,6 +156,8 @@ export class BatchLedger {
 
   remove(job: LedgerJob, how: 'completed' | 'cancelled' | 'drained' | 'destroyed' | 'deleted'): void {
     if (job.batch) this.#reporter.count(`${how} member`);
+    if ([job.batch, job.after].some((run) => run && run.version < this.version))
+      this.#reporter.count('run that spans an upgrade');
     if ((job.state === 'held' || job.wasHeld) && job.after) job.after.isDecided = true;
     job.state = 'gone';
     job.outcome = how === 'completed' ? how : 'failed';
@@ -139,12 +169,28 @@ export class BatchLedger {
     return [...this.runs].find(({ name, run }) => name === reference?.name && run === number);
   }
 
-  #isInvalid({ batch, after }: Step<'putlinked'>): boolean {
-    if (after !== null && (after.name === batch?.name || !this.#find(after))) return true;
+  #meetsCancelledRun({ batch, after }: LinkedPut): boolean {
+    if (this.version < 7 || !batch?.run || batch.name === after?.name) return false;
+    return this.#find(batch)?.isCancelled === true;
+  }
+
+  #checkTurnedAway({ op, name }: LinkedPut, { kind }: KvResult): void {
+    this.#reporter.count('put into a cancelled run');
+    if (kind !== (op === 'putstrict' ? 'error' : 'integer'))
+      this.#reporter.fail(
+        'cancelled-runs-stop',
+        `${op} to ${name} in a cancelled run has a result of the kind ${kind}`,
+      );
+  }
+
+  #isInvalid({ batch, after }: LinkedPut): boolean {
+    const awaited = this.#find(after);
+    if (after !== null && (after.name === batch?.name || !awaited)) return true;
+    if (awaited?.isCancelled && awaited.keepMs !== undefined) return true;
     return batch !== null && batch.run !== 0 && !this.#find(batch);
   }
 
-  #refused(put: Step<'putlinked'>): void {
+  #refused(put: LinkedPut): void {
     const run = this.#find(put.batch);
     const keyed = this.where(
       ({ queue, dedupKey, state }) =>
@@ -168,16 +214,25 @@ export class BatchLedger {
     const [{ name }, found] = [reference, this.#find(reference)];
     if (found && (reference.run !== 0 || isRepeated)) return found;
     if (found && !hasEnded(found)) return Object.assign(found, { isDecided: false });
-    const run = { name, run: newestRunOf(name), members: [], isDecided: false, usedAt: this.time };
+    return this.#start({ name, run: newestRunOf(name) });
+  }
+
+  #start(started: Pick<Run, 'name' | 'run' | 'keepMs'>): Run {
+    const { name } = started;
+    const found = this.#find({ name, run: 0 });
+    const run = { ...started, members: [], isDecided: false, usedAt: this.time, version: this.version };
     if (found) this.#reporter.count('reused batch name');
-    if (run.run === found?.run) this.#reporter.fail('batches-are-counted', `an ended run of ${name} goes on`);
+    if (run.run === found?.run)
+      this.#reporter.fail('batches-are-counted', `the previous run of ${name} goes on`);
     this.runs.add(run);
     this.#newest.set(name, run);
     return run;
   }
 
-  #put(put: Step<'putlinked' | 'enqueue'>, result: KvResult, newestRunOf: (name: string) => number): void {
-    const linked = put.op === 'putlinked' ? put : null;
+  #put(put: LinkedPut | Step<'enqueue'>, result: KvResult, newestRunOf: (name: string) => number): void {
+    const linked = put.op === 'enqueue' ? null : put;
+    if (result.kind !== 'scored')
+      this.#reporter.fail('batches-are-counted', `a put to ${put.name} was ignored`);
     if (linked && this.#isInvalid(linked))
       this.#reporter.fail('held-jobs-wait', `an invalid put to ${put.name} was accepted`);
     const added = result.kind === 'scored' ? result.members.filter((each) => each !== null) : [];
@@ -305,10 +360,16 @@ export class BatchLedger {
     else job.isCancelled = true;
   }
 
+  /** Returns true if the run has lost a result. */
+  #dropUnneededResults(run: Run): boolean {
+    const members = this.unneededResultsOf(run);
+    for (const member of members) member.result = undefined;
+    return members.length > 0;
+  }
+
   #cancelRun(run: Run | undefined): void {
     if (run === undefined) return;
-    if (this.where(({ batch, after }) => batch === run || after === run).length === 0)
-      for (const member of run.members) member.result &&= undefined;
+    this.#dropUnneededResults(run);
     Object.assign(run, { isCancelled: true, usedAt: this.time });
     for (const job of this.where(
       ({ batch, after, state }) => batch === run || (after === run && state === 'held'),

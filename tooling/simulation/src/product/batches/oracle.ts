@@ -26,6 +26,10 @@ function ask<T>(machine: KvMachine, query: KvQuery): T {
 const pageOf = (machine: KvMachine, { name, run }: RunReference) =>
   ask<BatchPage | null>(machine, { op: 'getbatch', batch: { name, run }, after: '', count: 1_000 });
 
+/** An opened run has its own retention for as long as it awaits a held job. */
+const retentionOf = ({ keepMs, isDecided, isCancelled }: Run): number =>
+  keepMs === undefined || isDecided || isCancelled ? KEEP_RUN_MS : keepMs;
+
 function stateOf(view: JobView | undefined): LedgerJob['state'] {
   if (view === undefined) return 'gone';
   if (view.state === 'dead') return 'dead';
@@ -57,10 +61,10 @@ export class BatchOracle {
   }
 
   observe(entry: Omit<Entry, 'index'>): void {
-    const [{ ledger }, { machine, time, leadMs = 0 }] = [this, entry];
+    const [{ ledger }, { machine, time, version, leadMs = 0 }] = [this, entry];
     const [steps, isTick] = [this.#stepsOf(entry), entry.command === undefined];
     if (steps.length === 0 && !isTick) return;
-    Object.assign(ledger, { time, leadMs });
+    Object.assign(ledger, { time, leadMs, version });
     for (const { batch, after } of ledger.jobs.values())
       for (const run of [batch, after]) if (run) run.usedAt = time;
     for (const { step, result } of steps)
@@ -69,9 +73,9 @@ export class BatchOracle {
       for (const job of ledger.where(({ state }) => state === 'gone')) ledger.remove(job, 'destroyed');
     this.#compareJobs(machine);
     this.#checkProgress(machine, isTick);
-    if (time >= this.#sweptAt + SWEEP_MS) this.#sweptAt = time;
+    if (time >= this.#sweptAt + SWEEP_MS || entry.command?.op === 'dropresults') this.#sweptAt = time;
     for (const run of ledger.runs)
-      if (run.usedAt === time || this.#sweptAt === time || time >= run.usedAt + KEEP_RUN_MS)
+      if (run.usedAt === time || this.#sweptAt === time || time >= run.usedAt + retentionOf(run))
         this.#compareRun(run, pageOf(machine, run), isTick);
   }
 
@@ -86,6 +90,7 @@ export class BatchOracle {
         ? command.steps.map((step, place) => ({ step, result: isRolledBack ? undefined : results[place] }))
         : [{ step: command, result }];
     return steps.filter(({ step }) => {
+      if (step.op === 'dropresults') return true;
       const name = step.op === 'cancelbatch' ? step.batch.name : 'name' in step && step.name;
       return typeof name === 'string' && name.startsWith(this.#prefix);
     });
@@ -147,13 +152,13 @@ export class BatchOracle {
     const [{ ledger }, reporter] = [this, this.#reporter];
     const [label, idleMs] = [`run ${run.run} of ${run.name}`, ledger.time - run.usedAt];
     if (page === null) {
-      if (idleMs < KEEP_RUN_MS)
+      if (idleMs < retentionOf(run))
         reporter.fail('batches-are-counted', `${label} is gone ${idleMs} ms after its use`);
       reporter.count('expired run');
       ledger.runs.delete(run);
       return;
     }
-    if (isTick && idleMs >= KEEP_RUN_MS + MAX_TICK_DELAY_MS)
+    if (isTick && idleMs >= retentionOf(run) + MAX_TICK_DELAY_MS)
       reporter.fail('nothing-is-left', `${label} is left ${idleMs} ms after its use`);
     const { batch, members } = page;
     if (batch.unfinished > countOf(run, 'unfinished'))
@@ -167,11 +172,13 @@ export class BatchOracle {
     const found = JSON.stringify([
       outcomes.map((each) => batch[each]),
       batch.hasEnded,
+      batch.isCancelled,
       members.map(({ result }) => result),
     ]);
     const expected = JSON.stringify([
       outcomes.map((each) => countOf(run, each)),
       hasEnded(run),
+      run.isCancelled === true,
       run.members.map(({ result }) => result),
     ]);
     if (found !== expected) reporter.fail('batches-are-counted', `${label} has ${found}, not ${expected}`);

@@ -58,13 +58,14 @@ export const faults: Record<string, Fault> = {
   upgrade: {
     solo: 'gentle',
     suits: () => false,
-    threatens: (shape) => shape.machineVersion === 3,
+    threatens: ({ machineVersion }) => machineVersion !== null && machineVersion !== 4,
     async inject(cluster) {
       cluster.machineVersion = null;
       for (const node of cluster.durable) {
         await restart(cluster, node, 1_000);
         await cluster.calm.recover();
       }
+      cluster.upgradeEndedAt = cluster.world.sim.now;
     },
   },
 };

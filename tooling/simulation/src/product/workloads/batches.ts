@@ -1,5 +1,5 @@
 import { formatJobId } from '@smalti/keyspace';
-import { type Job, type PutOptions, UnrecoverableError } from 'smalti';
+import { type Batch, type Job, type PutOptions, UnrecoverableError } from 'smalti';
 import { type App, allOf } from '../app.ts';
 import { labelOf } from '../batches/ledger.ts';
 import { BatchOracle } from '../batches/oracle.ts';
@@ -36,10 +36,20 @@ export const workload: Workload = {
     'drained member',
     'destroyed member',
     'deleted member',
+    'opened run',
+    'put into a cancelled run',
+    'dropped results',
+    'run that spans an upgrade',
   ],
+  uses: 6,
   isDemandedBy: ({ hasBatches }) => hasBatches === true,
   create: (cluster) => new Batches(cluster),
 };
+
+/** A run can expire or be cancelled between two puts. The oracle judges the refusal. */
+function allowLostRun(error: Error): void {
+  if (!/was (not found|cancelled)/.test(error.message)) throw error;
+}
 
 class Batches implements RunningWorkload {
   readonly #cluster: Cluster;
@@ -70,7 +80,11 @@ class Batches implements RunningWorkload {
         () => this.#cluster.paced(20_000),
         async () => {
           const name = this.#prefix + app.random.below(3);
-          await (app.random.chance(0.5) ? this.#putTree(app, name) : this.#putInTurn(app, name));
+          await app.random.pick<() => Promise<unknown>>([
+            () => this.#putTree(app, name),
+            () => this.#putInTurn(app, name).catch(allowLostRun),
+            () => this.#putOpened(app, name).catch(allowLostRun),
+          ])();
           await app.sleep(app.random.between(0, 500));
           await this.#disturb(app, name);
         },
@@ -116,17 +130,25 @@ class Batches implements RunningWorkload {
     });
   }
 
-  async #putInTurn(app: App, name: string): Promise<void> {
+  async #putInTurn(app: App, batch: string | Batch): Promise<void> {
+    await this.#putMembers(app, batch);
+    const onBatchFailure = app.random.pick(['die', 'run'] as const);
+    await this.#queue(app).put(this.#task('plain'), { ...this.#timing(app), after: batch, onBatchFailure });
+  }
+
+  /** A slow producer can outlast its run, and sometimes cancels or abandons it. */
+  async #putOpened(app: App, name: string): Promise<void> {
     const { random } = app;
-    const members = Array.from({ length: random.below(4) }, () => this.#task(random.pick(KINDS)));
-    await this.#queue(app).putAll(members, { ...this.#timing(app), batch: name });
-    const onBatchFailure = random.pick(['die', 'run'] as const);
-    await this.#queue(app)
-      .put(this.#task('plain'), { ...this.#timing(app), after: name, onBatchFailure })
-      .catch((error: Error) => {
-        // A jump of the clocks can expire the run between the two puts. The oracle judges the refusal.
-        if (!error.message.includes('was not found')) throw error;
-      });
+    const batch = await app.smalti.batch(name).open(random.pick([{}, {}, { keepMs: 500 }]));
+    await this.#putMembers(app, batch);
+    if (random.chance(0.2)) await batch.cancel();
+    await app.sleep(random.between(0, 3_000));
+    if (random.chance(0.8)) await this.#putInTurn(app, batch);
+  }
+
+  #putMembers(app: App, batch: string | Batch): Promise<unknown> {
+    const members = Array.from({ length: app.random.below(4) }, () => this.#task(app.random.pick(KINDS)));
+    return this.#queue(app).putAll(members, { ...this.#timing(app), batch });
   }
 
   async #disturb(app: App, name: string): Promise<void> {
@@ -165,7 +187,8 @@ class Batches implements RunningWorkload {
     this.#worked.add(number);
     if (kind === 'growing')
       await app.smalti.transaction((tx) => {
-        tx.on(this.#queue(app)).put(this.#task('plain'), { batch: job.batch?.name });
+        const batch = app.random.pick([job.batch, job.batch?.name]);
+        tx.on(this.#queue(app)).put(this.#task(app.random.pick(['plain', 'growing'])), { batch });
         tx.done(job);
       });
     return number % 2 === 0 ? number : undefined;
@@ -195,7 +218,7 @@ class Batches implements RunningWorkload {
     });
   }
 
-  /** While memory stays full, a member passes its deadline, its failure cascades, and the root runs its step. */
+  /** While memory stays full, a member passes its deadline, its failure cascades, and the root runs its step. Unneeded results are dropped. */
   async #checkFullMemory(app: App): Promise<void> {
     const { world, durable } = this.#cluster;
     const [idle, root] = [this.#queue(app, 'idle'), this.#task('failing')];
@@ -208,6 +231,11 @@ class Batches implements RunningWorkload {
     await this.#demandEnd();
     if (!this.#worked.has(root.number))
       world.fail('held-jobs-move-on', 'a job has not run under full memory');
+    await world.demand('nothing-is-left', MAX_RECOVERY_MS, () => {
+      const { ledger } = this.#oracle;
+      const run = [...ledger.runs].find((each) => ledger.unneededResultsOf(each).length > 0);
+      return run === undefined ? null : `run ${run.run} of ${run.name} keeps its results under full memory`;
+    });
     free();
     await world.sleep(MEMORY_NEWS_MS);
   }
