@@ -143,7 +143,7 @@ export const BUGS: readonly Bug[] = [
   ...foundBy(batches, /held-jobs-wait:/, {
     'release-before-last-member': {
       what: 'A job is released while one member is unfinished',
-      seed: 2,
+      seed: 5,
       marks: { 'awaited-members': 'Math.max(0, unfinished - 1)' },
     },
     'release-ignores-failures': {
@@ -154,18 +154,19 @@ export const BUGS: readonly Bug[] = [
     'requeue-skips-hold': { what: 'A requeued job is not held again', marks: { 'requeue-holds': 'false' } },
     'cancelled-run-holds': {
       what: 'An opened run accepts a held job after its cancellation',
+      seed: 2,
       marks: { 'refuses-after': '0' },
     },
     'hour-ends-hold': {
       what: 'A run in use gets the alarm for its expiry',
-      seed: 25,
+      seed: 27,
       marks: { 'run-references': '0' },
     },
   }),
   ...foundBy(batches, /jobs-are-released-once:/, {
     'release-for-each-attempt': {
       what: 'A failed attempt makes a released job wait again',
-      seed: 3,
+      seed: 4,
       marks: {
         'retried-job':
           'job.header.hasAfter ? this.hold(this.#releaseSlot(waiting), 0, 0) : this.enqueue(waiting, this.time + delayMs)',
@@ -173,6 +174,7 @@ export const BUGS: readonly Bug[] = [
     },
     'debounce-holds-again': {
       what: 'A debounced put holds a released job again',
+      seed: 2,
       marks: { 'debounce-keeps-hold': 'true' },
     },
   }),
@@ -225,6 +227,7 @@ export const BUGS: readonly Bug[] = [
     },
     'run-ends-between-puts': {
       what: 'A put by name does not keep a decided run open',
+      seed: 3,
       marks: { 'put-reopens-run': 'void 0' },
     },
     'run-expires-early': {
@@ -243,6 +246,7 @@ export const BUGS: readonly Bug[] = [
     },
     'final-cancel-at-version-6': {
       what: 'A cancelled run ignores puts at version 6',
+      seed: 4,
       marks: { 'final-cancel-since': '6' },
     },
     'drops-needed-results': {
@@ -254,6 +258,7 @@ export const BUGS: readonly Bug[] = [
     'cancelled-run-grows': { what: 'A cancelled run accepts members', marks: { 'final-cancel-since': '8' } },
     'strict-put-is-silent': {
       what: "A cancelled run drops a producer's jobs without an error",
+      seed: 3,
       marks: { 'strict-put': '() => NO' },
     },
   }),
@@ -274,7 +279,7 @@ export const BUGS: readonly Bug[] = [
   ...foundBy(batches, /steps-are-kept:/, {
     'requeue-drops-steps': {
       what: 'A requeued job loses its steps',
-      seed: 2,
+      seed: 3,
       marks: { 'requeued-notes': "{ ...notes, errors: [], steps: '' }" },
     },
     'step-without-lease': {

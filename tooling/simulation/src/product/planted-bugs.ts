@@ -913,6 +913,7 @@ export const BUGS: readonly Bug[] = [
     },
     'drain-strands': {
       what: 'A drained member stays unfinished',
+      seed: 2,
       marks: {
         'drained-job': 'queue.cancel({ ...found.job, header: { ...found.job.header, isMember: false } })',
       },

@@ -115,7 +115,11 @@ export class Batch<R = unknown> {
   async open(options: BatchOpenOptions = {}): Promise<Batch<R>> {
     const [at, { name }] = [this.#at, this.#reference];
     const read = at.options(options, { ...CALL_OPTIONS, keepMs: true });
-    const keepMs = at.whole('keepMs', Math.ceil(toNumber(at.where, 'keepMs', read.keepMs ?? DEFAULT_KEEP_MS)), 1);
+    const keepMs = at.whole(
+      'keepMs',
+      Math.ceil(toNumber(at.where, 'keepMs', read.keepMs ?? DEFAULT_KEEP_MS)),
+      1,
+    );
     await demandFeature(at, 'open', callOf(read));
     const { result } = await at.execute({ op: 'openbatch', name, keepMs }, callOf(read));
     return new Batch(at.client, { name, run: integerOf(result) });
