@@ -143,8 +143,7 @@ export const BUGS: readonly Bug[] = [
   ...foundBy(batches, /held-jobs-wait:/, {
     'release-before-last-member': {
       what: 'A job is released while one member is unfinished',
-      seed: 5,
-      marks: { 'awaited-members': 'Math.max(0, unfinished - 1)' },
+      marks: { 'awaited-members': '(unfinished <= 1 || isCancelling === 1)' },
     },
     'release-ignores-failures': {
       what: 'A job is released although a member has failed',
