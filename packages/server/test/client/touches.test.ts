@@ -136,6 +136,7 @@ describe('touchesOf', () => {
     ['another database', { ...get, db: 1 }, 'all'],
     ['a script', { op: 'eval', keys: ['a'] }, 'all'],
     ['the effects of a script', { op: 'effects' }, 'all'],
+    ['a drop of the results of any batch', { op: 'dropresults', runs: [1] }, 'all'],
     ['SORT with constant patterns', { op: 'sort', ...sort, by: 'nosort', get: ['#'] }, [['read', 'a']]],
     ['SORT BY', { op: 'sort', ...sort, by: 'a*' }, 'all'],
     ['SORT GET STORE', { op: 'sortstore', ...sort, get: ['a*->f'], to: 'a' }, 'all'],
