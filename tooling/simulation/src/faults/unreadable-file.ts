@@ -27,6 +27,11 @@ export const unreadableFile: Fault = {
       path !== undefined && (isOfCheckpoint ? budget.rot(member.id) : budget.spend(member.id));
     if (!isWithinBudget) return null;
     disk.fail({ kind: 'read', path, after: Number(after), times: Number(times) });
+    const [, index] = /\/manifest-(\d+)$/.exec(path) ?? [];
+    if (index !== undefined) {
+      const exists = () => disk.paths().includes(path);
+      world.truth.checkpoints.unreadableManifests.push({ node: member.id, index: Number(index), exists });
+    }
     world.tell(`${path} of ${member.id} cannot be read`);
     member.excused = true;
     if (restarts === true && member.sim.running) world.restart(member);

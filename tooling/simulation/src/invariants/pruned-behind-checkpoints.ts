@@ -34,7 +34,10 @@ export const prunedBehindCheckpoints: WatchMaker = (truth) => {
         );
     },
     opening: (node, { base }) => {
-      if (truth.mirror(node).damaged) return;
+      const isCoveredByUnreadable = checkpoints.unreadableManifests.some(
+        (file) => file.node === node && file.index >= base.index && file.exists(),
+      );
+      if (truth.mirror(node).damaged || isCoveredByUnreadable) return;
       judge(node, base.index, `comes back with a log that begins after ${base.index}`);
     },
   };

@@ -20,6 +20,8 @@ export class Checkpoints {
   readonly headers = new Map<ChunkName, CheckpointRoot>();
   /** The nodes whose checkpoints a fault has corrupted in any chunk. */
   readonly rotten = new Set<string>();
+  /** The manifest files whose reads a fault fails. A store that opens omits such a checkpoint, but must keep its file. */
+  readonly unreadableManifests: { readonly node: string; readonly index: number; exists(): boolean }[] = [];
   /** For each node, the single chunks that a fault has corrupted. They excuse the loss of no other chunk. */
   readonly #rottenChunks = new Map<string, readonly ChunkName[]>();
   /**
