@@ -44,7 +44,8 @@ export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorDescription>> = {
   TIMEOUT: {
     about: 'calls',
     meaning: 'A read, a wait or an admin operation timed out. An admin operation may still take effect.',
-    advice: 'Retry. Check the members before you repeat a membership change.',
+    advice:
+      'Retry. Check the members before you repeat a membership change. If `details.reason` is `query-limit`, make the query read less instead.',
   },
   UNKNOWN_OUTCOME: {
     about: 'calls',

@@ -156,6 +156,25 @@ describe('a view', () => {
     }
   });
 
+  it('records no damage for a probe', () => {
+    const shelf = new Shelf();
+    const view = shelf.open(evenItems(60));
+    shelf.chunks.clear();
+    shelf.views.probe(() => view.items(0, 60));
+    expect(shelf.views.damage).toBeNull();
+    expect(() => view.items(0, 60)).toThrow(DamagedChunk);
+    expect(shelf.views.damage).not.toBeNull();
+  });
+
+  it('reads the same after its cache was cleared', () => {
+    const shelf = new Shelf();
+    const view = shelf.open(evenItems(60));
+    const before = [view.seek(item(20).key), shelf.views.cachedBytes];
+    shelf.views.clearCache();
+    expect(shelf.views.cachedBytes).toBe(0);
+    expect([view.seek(item(20).key), shelf.views.cachedBytes]).toEqual(before);
+  });
+
   it('leases its checkpoint until it is released, or a repair replaces it', () => {
     const shelf = new Shelf();
     const [first, second, third] = [1, 2, 3].map((count) => shelf.open(evenItems(count))) as CheckpointView[];

@@ -16,6 +16,7 @@ import type {
 import { SmaltiError } from '../../errors/smalti-error.ts';
 import type { CheckpointViews } from '../paging/checkpoint-views.ts';
 import { CheckedSnapshot } from './checked-snapshot.ts';
+import { GuardedQuery } from './machine-hooks.ts';
 
 const METHODS = [
   'apply',
@@ -141,7 +142,11 @@ export class CheckedMachine<Command, Query, Result> implements StateMachine<Comm
     this.checkReads();
     if (typeof this.inner.query !== 'function') throw missingMethod(this.#names.query);
     try {
-      return synchronous(this.inner.query(query), this.#names.query);
+      const result =
+        query instanceof GuardedQuery
+          ? (query.run((each) => this.inner.query(each as Query)) as Result)
+          : this.inner.query(query);
+      return synchronous(result, this.#names.query);
     } finally {
       this.checkReads();
     }

@@ -46,6 +46,7 @@ export class CheckpointViews {
   readonly #open = new Set<StoredView>();
   #damage: DamagedChunk | null = null;
   #coldReads = 0;
+  #isProbing = false;
 
   constructor(deps: CheckpointViewsDeps) {
     this.#deps = deps;
@@ -77,9 +78,27 @@ export class CheckpointViews {
 
   /** Records that a chunk of the state is damaged or missing. */
   report(error: DamagedChunk): void {
+    if (this.#isProbing) return;
     this.#damage = error;
     this.suspects.add(error.part);
     this.onDamage();
+  }
+
+  /** Runs reads on which no result depends. A damaged chunk ends them, but is not recorded, so the intact data stays readable. */
+  probe(read: () => void): void {
+    this.#isProbing = true;
+    try {
+      read();
+    } catch {
+      // The first read that needs the chunk reports it.
+    } finally {
+      this.#isProbing = false;
+    }
+  }
+
+  /** Empties the cache. Call it after a read was terminated, which may have left the cache half updated. */
+  clearCache(): void {
+    this.#source.cache.clear();
   }
 
   /** Copies the items of a new state machine's snapshot as the initial state, which is otherwise empty. It releases the snapshot. */

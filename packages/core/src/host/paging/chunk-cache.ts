@@ -59,6 +59,13 @@ export class ChunkCache<T> {
     }
   }
 
+  clear(): void {
+    this.#slots.clear();
+    this.#oldest = null;
+    this.#newest = null;
+    this.#bytes = 0;
+  }
+
   #link(slot: Slot<T>): void {
     slot.older = this.#newest;
     slot.newer = null;
