@@ -1,11 +1,13 @@
 import { ByteReader, ByteWriter, SmaltiError } from '@smalti/core';
+import { INPUT_CHECK } from '@smalti/core/internal';
+import { inputCheck, outcomeOf } from './call-input.ts';
 import type { HandlerTable, Operation } from './handler-table.ts';
-import type { MachineCommand, MachineDefinition, MachineQuery } from './types.ts';
+import type { MachineCommand, MachineDefinition } from './types.ts';
 import { inputCodec, valueCodec } from './value-codec.ts';
 
 /** Returns the codecs of a machine. A command is logged as its name, the version that introduced it, and its input. */
 export function codecsOf(table: HandlerTable): MachineDefinition['codecs'] {
-  return {
+  const codecs: MachineDefinition['codecs'] = {
     commands: {
       encode(command) {
         checkKnown(table, command);
@@ -29,6 +31,9 @@ export function codecsOf(table: HandlerTable): MachineDefinition['codecs'] {
     },
     results: valueCodec,
   };
+  Object.defineProperty(codecs.commands, INPUT_CHECK, { value: inputCheck('command', table.commands) });
+  Object.defineProperty(codecs.queries, INPUT_CHECK, { value: inputCheck('query', table.queries) });
+  return codecs;
 }
 
 function readInput(reader: ByteReader): Uint8Array {
@@ -51,7 +56,7 @@ function checkKnown(table: HandlerTable, { name, since, input }: MachineCommand)
   if (version > table.version || (table.commands.get(name)?.since ?? Number.POSITIVE_INFINITY) <= version)
     return;
   throw new RangeError(
-    `${table.name} has no handler for the command ${name} at version ${version}: keep the handlers of all versions from oldestVersion on, and add a command only in a new version`,
+    `${table.name} has no handler for the command ${name} at version ${version}: keep the handlers of all versions from oldestVersion on, and add a command only in a new version N, as run: { N: handler }`,
   );
 }
 
@@ -62,40 +67,4 @@ export function operationNamed(table: HandlerTable, kind: 'command' | 'query', n
   if (operation !== undefined) return operation;
   const text = `${table.name} has no ${kind} ${name}; it has ${[...operations.keys()].join(', ') || 'none'}`;
   throw new SmaltiError('BAD_OPTION', text, { outcome: outcomeOf(kind) });
-}
-
-/** Validates and encodes the input of a call. The schema never runs on logged commands, so a stricter schema cannot stop a replay. */
-export function encodeCall(
-  table: HandlerTable,
-  kind: 'command' | 'query',
-  name: string,
-  given: unknown,
-): MachineQuery {
-  const { schema } = operationNamed(table, kind, name);
-  const outcome = outcomeOf(kind);
-  const validation = schema?.['~standard'].validate(given) ?? { value: given };
-  if ('then' in validation) {
-    validation.then(undefined, () => {});
-    const text = `the schema of the ${kind} ${name} is asynchronous, which would reorder calls: use a synchronous schema`;
-    throw new SmaltiError('BAD_OPTION', text, { outcome });
-  }
-  if (validation.issues !== undefined) {
-    const { issues } = validation;
-    const texts = issues.map(({ message, path = [] }) => {
-      const place = path.map((part) => String(typeof part === 'object' ? part.key : part)).join('.');
-      return place === '' ? message : `${place}: ${message}`;
-    });
-    const text = `invalid input for the ${kind} ${name}: ${texts.join('; ')}`;
-    throw new SmaltiError('BAD_OPTION', text, { outcome, details: { issues } });
-  }
-  try {
-    return { name, input: inputCodec.encode(validation.value) };
-  } catch (cause) {
-    const text = `invalid input for the ${kind} ${name}: ${(cause as Error).message}`;
-    throw new SmaltiError('ENCODING', text, { outcome, cause });
-  }
-}
-
-function outcomeOf(kind: 'command' | 'query') {
-  return kind === 'command' ? 'not-applied' : 'none';
 }

@@ -1,4 +1,5 @@
-import { codecsOf, encodeCall, operationNamed } from './call-codecs.ts';
+import { codecsOf, operationNamed } from './call-codecs.ts';
+import { encodeInput } from './call-input.ts';
 import { HandlerMachine } from './handler-machine.ts';
 import { handlerTable } from './handler-table.ts';
 import type {
@@ -50,11 +51,14 @@ export function defineMachine<State extends StateDeclaration, Commands, Queries 
     codecs,
     commandNames: [...table.commands.keys()] as (keyof Commands & string)[],
     queryNames: [...table.queries.keys()] as (keyof Queries & string)[],
-    command: (name: string, input: unknown): MachineCommand => ({
-      ...encodeCall(table, 'command', name, input),
-      since: operationNamed(table, 'command', name).since,
-    }),
-    query: (name: string, input: unknown): MachineQuery => encodeCall(table, 'query', name, input),
+    command(name: string, input: unknown): MachineCommand {
+      const { schema, since } = operationNamed(table, 'command', name);
+      return { name, input: encodeInput({ kind: 'command', name, schema }, input), since };
+    },
+    query(name: string, input: unknown): MachineQuery {
+      const { schema } = operationNamed(table, 'query', name);
+      return { name, input: encodeInput({ kind: 'query', name, schema }, input) };
+    },
   });
 }
 

@@ -6,7 +6,9 @@ import {
   RejectCommand,
   type Snapshot,
 } from '@smalti/core';
+import { BEFORE_READ, DIAGNOSTICS } from '@smalti/core/internal';
 import { operationNamed } from './call-codecs.ts';
+import { Diagnostics } from './diagnostics.ts';
 import type { Handler, HandlerTable } from './handler-table.ts';
 import { HandlerScope, MapReader, MapWriter } from './machine-map.ts';
 import { PagedState } from './paged-state.ts';
@@ -27,6 +29,7 @@ export class HandlerMachine implements DefinedMachine {
   readonly queries: Codec<MachineQuery>;
   readonly results: Codec<unknown>;
   readonly #table: HandlerTable;
+  readonly #diagnostics: Diagnostics;
   #store: Store | PagedState = new Store();
 
   constructor(table: HandlerTable, signature: string, codecs: MachineDefinition['codecs']) {
@@ -39,6 +42,8 @@ export class HandlerMachine implements DefinedMachine {
     this.queries = codecs.queries;
     this.results = codecs.results;
     this.#table = table;
+    this.#diagnostics = new Diagnostics(table, () => this.createSnapshot());
+    Object.defineProperty(this, DIAGNOSTICS, { value: this.#diagnostics });
   }
 
   get memory(): number {
@@ -61,7 +66,7 @@ export class HandlerMachine implements DefinedMachine {
     // Check the version before looking up the handler, so that replicas give the same result whether or not their code has the command.
     if (/* mark: command-since */ since > version) throw new RejectCommand('version', NEEDS_VERSION);
     const run = this.#handlerOf('command', name, /* mark: handler-version */ version);
-    const scope = new HandlerScope(this.#store);
+    const scope = new HandlerScope(this.#store, this.#diagnostics.warn);
     let rejection: RejectCommand | null = null;
     const reject = (reason: string, message: string = reason): never => {
       rejection ??= new RejectCommand(String(reason), String(message));
@@ -71,8 +76,12 @@ export class HandlerMachine implements DefinedMachine {
       const context = { time, at: { ...at }, version, reject };
       const result = run(this.#stateOf(MapWriter, scope), inputCodec.decode(input), context);
       if (/* mark: caught-rejection */ rejection !== null) throw rejection;
+      // The runtime refuses a promise.
+      const isPromise = typeof (result as Partial<PromiseLike<unknown>> | null)?.then === 'function';
+      this.#diagnostics.failedCommand = isPromise ? name : null;
       return result;
     } catch (error) {
+      this.#diagnostics.failedCommand = error instanceof RejectCommand ? null : name;
       /* mark: rolls-back */ scope.rollBack();
       throw error;
     } finally {
@@ -80,9 +89,13 @@ export class HandlerMachine implements DefinedMachine {
     }
   }
 
-  query({ name, input }: MachineQuery): unknown {
+  query({
+    name,
+    input,
+    [BEFORE_READ]: beforeRead,
+  }: MachineQuery & { readonly [BEFORE_READ]?: () => void }): unknown {
     const run = this.#handlerOf('query', name, this.version);
-    const scope = new HandlerScope(this.#store);
+    const scope = new HandlerScope(this.#store, this.#diagnostics.warn, beforeRead);
     try {
       return run(this.#stateOf(MapReader, scope), inputCodec.decode(input));
     } finally {
@@ -104,6 +117,7 @@ export class HandlerMachine implements DefinedMachine {
 
   installSnapshot(snapshot: Snapshot): void {
     const before = this.#store;
+    this.#diagnostics.failedCommand = null;
     // The runtime releases the snapshot after this call.
     if (snapshot instanceof Store) {
       this.#store = /* mark: installed-store */ snapshot.clone();

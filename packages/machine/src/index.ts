@@ -1,5 +1,5 @@
 export { callsOf, defineMachine, isMachineDefinition, mapOf } from './define-machine.ts';
-export type { Immutable, KeyRange, MachineMap, ReadonlyMachineMap } from './machine-map.ts';
+export type { Immutable, KeyRange, MachineMap, ReadonlyMachineMap, ScanRange } from './machine-map.ts';
 export { PagedStore } from './paged-store.ts';
 export type {
   CallsOf,

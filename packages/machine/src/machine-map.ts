@@ -1,3 +1,4 @@
+import { isOptionsObject } from '@smalti/core';
 import { binaryToBytes, decodeText, encodeText, stringOf } from './binary-string.ts';
 import { PagedState } from './paged-state.ts';
 import type { Store } from './store.ts';
@@ -20,6 +21,20 @@ export interface KeyRange {
   readonly reverse?: boolean;
 }
 
+/** Selects the entries of a {@link ReadonlyMachineMap.scan}. */
+export interface ScanRange {
+  /** Selects only the keys that start with this text. */
+  readonly prefix?: string | undefined;
+  /** Starts at this key, which need not exist. */
+  readonly from?: string | undefined;
+  /** Stops before this key, which need not exist. With `reverse`, it is the lower bound. */
+  readonly to?: string | undefined;
+  /** Iterates in descending order. */
+  readonly reverse?: boolean | undefined;
+  /** Stops after this many entries: an integer from 0. */
+  readonly limit?: number | undefined;
+}
+
 /** A sorted map in the state of a machine, as a query sees it. The map and its iterators are valid only until the handler returns. */
 export interface ReadonlyMachineMap<V> extends Iterable<[key: string, value: Immutable<V>]> {
   readonly size: number;
@@ -29,6 +44,11 @@ export interface ReadonlyMachineMap<V> extends Iterable<[key: string, value: Imm
   keys(range?: KeyRange): IterableIterator<string>;
   values(range?: KeyRange): IterableIterator<Immutable<V>>;
   entries(range?: KeyRange): IterableIterator<[key: string, value: Immutable<V>]>;
+  /**
+   * Iterates like {@link entries}, and also takes `to` and `limit`.
+   * @throws TypeError for an unknown or invalid option. In a command, that stops the replicas like any other exception.
+   */
+  scan(range?: ScanRange): IterableIterator<[key: string, value: Immutable<V>]>;
 }
 
 /** A sorted map in the state of a machine, as a command sees it. A command may write to it while iterating. */
@@ -45,18 +65,24 @@ export interface MachineMap<V> extends ReadonlyMachineMap<V> {
 
 /** Gives one handler call access to the store. It records writes, so that they can be rolled back. */
 export class HandlerScope {
+  /** Logs a warning, once for each subject and replica. */
+  readonly warn: (subject: string, text: string) => void;
+  readonly #beforeRead: (() => void) | undefined;
   #store: Store | PagedState | null;
   readonly #undo: [key: string, previous: string | undefined][] = [];
   /** Undoes the writes to a paged state, whose previous values may be on disk and need not fit in memory. */
   #restore: (() => void) | null = null;
 
-  constructor(store: Store | PagedState) {
+  constructor(store: Store | PagedState, warn: HandlerScope['warn'], beforeRead?: () => void) {
     this.#store = store;
+    this.warn = warn;
+    this.#beforeRead = beforeRead;
   }
 
   /** @throws TypeError after the handler has returned, because a later write would change only one replica. */
   get store(): Store | PagedState {
     if (this.#store === null) throw new TypeError('the state was used after its handler had returned');
+    this.#beforeRead?.();
     return this.#store;
   }
 
@@ -100,6 +126,15 @@ export class HandlerScope {
 /** No WTF-8 text contains this byte, so it sorts after every key with a given prefix. */
 const AFTER_ALL = '\xff';
 
+const KEY_RANGE_OPTIONS = ['prefix', 'from', 'reverse'];
+const SCAN_OPTION_TYPES = new Map([
+  ['prefix', 'string'],
+  ['from', 'string'],
+  ['to', 'string'],
+  ['reverse', 'boolean'],
+  ['limit', 'number'],
+]);
+
 /** Reads one map. Its keys in the store are the map's name, a zero byte, and the key in WTF-8. */
 export class MapReader implements ReadonlyMachineMap<unknown> {
   protected readonly scope: HandlerScope;
@@ -126,15 +161,21 @@ export class MapReader implements ReadonlyMachineMap<unknown> {
   }
 
   *keys(range?: KeyRange): IterableIterator<string> {
-    for (const [key] of this.scan(range)) yield this.#keyOf(key);
+    for (const [key] of this.#keyRange('keys', range)) yield this.#keyOf(key);
   }
 
   *values(range?: KeyRange): IterableIterator<unknown> {
-    for (const [, value] of this.scan(range)) yield decodeValue(value);
+    for (const [, value] of this.#keyRange('values', range)) yield decodeValue(value);
   }
 
   *entries(range?: KeyRange): IterableIterator<[key: string, value: unknown]> {
-    for (const [key, value] of this.scan(range)) yield [this.#keyOf(key), decodeValue(value)];
+    for (const [key, value] of this.#keyRange('entries', range)) yield [this.#keyOf(key), decodeValue(value)];
+  }
+
+  scan(range: ScanRange = {}): IterableIterator<[key: string, value: unknown]> {
+    const mistake = mistakeOfScan(range);
+    if (mistake !== null) throw new TypeError(`invalid range for ${this.#name}.scan: ${mistake}`);
+    return this.#scan(range);
   }
 
   [Symbol.iterator](): IterableIterator<[key: string, value: unknown]> {
@@ -147,7 +188,36 @@ export class MapReader implements ReadonlyMachineMap<unknown> {
     return this.#prefix + /* mark: encoded-key */ encodeText(key);
   }
 
-  private *scan({ prefix = '', from, reverse = false }: KeyRange = {}): Iterable<[string, string]> {
+  *#scan({
+    prefix,
+    from,
+    to,
+    reverse,
+    limit = Number.POSITIVE_INFINITY,
+  }: ScanRange): IterableIterator<[string, unknown]> {
+    if (limit === 0) return;
+    const end = to === undefined ? null : this.storeKey(to);
+    let count = 0;
+    for (const [key, value] of this.#stored({ prefix, from, reverse })) {
+      if (end !== null && (reverse ? key <= end : key >= end)) return;
+      yield [this.#keyOf(key), decodeValue(value)];
+      if (++count === limit) return;
+    }
+  }
+
+  /** A mistake in the range causes only a warning, because logged commands must keep their results. */
+  #keyRange(method: string, range: KeyRange = {}): Iterable<[string, string]> {
+    const entries = this.#stored(range);
+    const ignored = ignoredPartOf(range);
+    if (ignored !== null) {
+      const call = `${this.#name}.${method}`;
+      const text = `${call} ignores ${ignored}, and may select more keys than intended: it takes { prefix, from, reverse }. Use scan for to and limit, and change a command only in a new version`;
+      this.scope.warn(call, text);
+    }
+    return entries;
+  }
+
+  *#stored({ prefix = '', from, reverse = false }: ScanRange): Iterable<[string, string]> {
     const low = this.storeKey(prefix);
     const high = low + AFTER_ALL;
     const edge = reverse ? high : low;
@@ -157,7 +227,7 @@ export class MapReader implements ReadonlyMachineMap<unknown> {
     for (const entry of this.scope.store.entries(start, reverse)) {
       if (!entry[0].startsWith(low)) return;
       yield entry;
-      // This throws if the iterator is resumed after its handler has returned.
+      // This throws if the iterator is resumed after its handler has returned, or if a query has run out of time.
       void this.scope.store;
     }
   }
@@ -192,6 +262,27 @@ export class MapWriter extends MapReader implements MachineMap<unknown> {
   #keptKey(key: string): string {
     return stringOf(binaryToBytes(this.storeKey(key)));
   }
+}
+
+function ignoredPartOf(range: unknown): string | null {
+  if (!isOptionsObject(range)) return 'an argument that is not an object';
+  const unknown = Object.keys(range).find((key) => !KEY_RANGE_OPTIONS.includes(key));
+  return unknown === undefined ? null : `the option ${unknown}`;
+}
+
+function mistakeOfScan(range: unknown): string | null {
+  if (!isOptionsObject(range)) return 'it must be an object, such as { prefix }';
+  for (const [key, value] of Object.entries(range)) {
+    const type = SCAN_OPTION_TYPES.get(key);
+    if (type === undefined)
+      return `${key} is unknown; the options are ${[...SCAN_OPTION_TYPES.keys()].join(', ')}`;
+    if (value !== undefined && typeof value !== type)
+      return `${key} must be a ${type}, but its type is ${typeof value}`;
+  }
+  const { limit = 0 } = range as ScanRange;
+  return limit >= 0 && Math.floor(limit) === limit
+    ? null
+    : `limit is ${limit}, but must be an integer from 0`;
 }
 
 /**

@@ -54,6 +54,8 @@ type Validation<Output> =
       }[];
     };
 
+export type SchemaIssue = NonNullable<Validation<unknown>['issues']>[number];
+
 type CommandHandler<State> = (state: WritableState<State>, input: never, context: CommandContext) => unknown;
 type QueryHandler<State> = (state: ReadableState<State>, input: never) => unknown;
 
@@ -66,7 +68,10 @@ export type CommandDeclaration<State> =
        * runs, so all of them take the same input. The command does not exist before the lowest version.
        */
       readonly run: CommandHandler<State> | { readonly [version: number]: CommandHandler<State> };
-      /** Validates the input once, before it is logged. The handler receives the schema's output. */
+      /**
+       * Validates the input before it is logged: in the caller, and in the node that receives a client's call. The handler receives the
+       * schema's output, transformed once. The schema may run several times for one call, so it must have no side effects.
+       */
       readonly schema?: InputSchema;
       /** Set this to false if the command never enlarges the state. It is then accepted while memory is full. Default: true. */
       readonly grows?: boolean;
@@ -117,11 +122,12 @@ export type InputOf<Declared> = Declared extends { readonly schema: InputSchema<
       : unknown
     : HandlerInput<Declared>;
 
+/** Selects the promises in a result type. The type `any`, which `JSON.parse` returns, counts as synchronous. */
+type PromisesOf<Result> = 0 extends 1 & Result ? never : Extract<Result, PromiseLike<unknown>>;
+
 /** Causes a type error for an async handler, and for a schema whose output does not fit the handler. */
 type Checked<Declarations> = NoInfer<{
-  readonly [Name in keyof Declarations]: [
-    Extract<ResultOf<Declarations[Name]>, PromiseLike<unknown>>,
-  ] extends [never]
+  readonly [Name in keyof Declarations]: [PromisesOf<ResultOf<Declarations[Name]>>] extends [never]
     ? Declarations[Name] extends { readonly schema: InputSchema<unknown, infer Output> }
       ? [Output] extends [HandlerInput<Declarations[Name]>]
         ? unknown

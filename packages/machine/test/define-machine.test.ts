@@ -1,7 +1,9 @@
 import { registerCases, stateMachineSuite } from '@smalti/compliance';
 import { THOROUGH } from '@smalti/config/thorough';
 import { type ApplyContext, cursor, RejectCommand, type SnapshotItem, toHex } from '@smalti/core';
+import { diagnosticsOf } from '@smalti/core/internal';
 import { SimRandom } from '@smalti/simulator';
+import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import {
   type CommandContext,
@@ -12,6 +14,7 @@ import {
   type MachineCommand,
   type MachineMap,
   mapOf,
+  PagedStore,
 } from '../src/index.ts';
 
 const contextAt = (index: number, version = 1) =>
@@ -92,6 +95,60 @@ describe('the maps of a defined machine', () => {
       expected,
     ]);
   });
+
+  it('scan like a sorted array, paged or not, also while the entries are deleted', () => {
+    const key = fc.string({ unit: fc.constantFrom('a', 'b', '\uff5e', '😀'), maxLength: 2 });
+    const ranges = fc.record(
+      { prefix: key, from: key, to: key, reverse: fc.boolean(), limit: fc.nat(4) },
+      { requiredKeys: [] },
+    );
+    fc.assert(
+      fc.property(fc.uniqueArray(key), ranges, fc.boolean(), (keys, range, isPaged) => {
+        const { prefix = '', from, to, reverse, limit } = range;
+        const order = (x: string, y: string) =>
+          (reverse ? -1 : 1) * Buffer.compare(Buffer.from(x), Buffer.from(y));
+        const expected = keys
+          .filter((each) => each.startsWith(prefix) && order(each, from ?? each) >= 0)
+          .filter((each) => to === undefined || order(each, to) < 0)
+          .sort(order)
+          .slice(0, limit);
+        const { run, machine } = scripted();
+        if (isPaged) machine.installSnapshot(PagedStore.snapshotOf(null));
+        run(({ a, ab }) => keys.map((each) => [a.set(each, each), ab.set(each, 0)]));
+        expect(run(({ a }) => Array.from(a.scan(range), ([each, value]) => a.delete(each) && value))).toEqual(
+          expected,
+        );
+      }),
+      { numRuns: 500 },
+    );
+  });
+
+  it.each([
+    ['a', 'must be an object'],
+    [null, 'must be an object'],
+    [{ until: 'a' }, 'until is unknown'],
+    [{ to: 1 }, 'to must be a string'],
+    [{ limit: -1 }, 'limit is -1'],
+    [{ limit: 1.5 }, 'limit is 1.5'],
+  ])('refuse a scan of %o at the call', (range, text) => {
+    expect(() => scripted().run(({ a }) => a.scan(range as never))).toThrow(text);
+  });
+
+  it.each([
+    ['keys', { to: 'b' }, 'a.keys ignores the option to'],
+    ['values', { limit: 1 }, 'a.values ignores the option limit'],
+    ['entries', 'b', 'a.entries ignores an argument that is not an object'],
+  ] as const)(
+    'keep the result of %s(%o), and warn once, even to a logger that throws',
+    (method, range, text) => {
+      const { run, machine } = scripted();
+      const warn = vi.fn(() => expect.fail());
+      diagnosticsOf(machine)?.warnTo({ warn });
+      run(({ a, ab }) => [a.set('a', 1), a.set('b', 2), ...ab, ...ab.keys({ prefix: 'a' })]);
+      for (let i = 0; i < 2; i++) expect(run(({ a }) => [...a[method](range as never)])).toHaveLength(2);
+      expect(warn.mock.calls).toEqual([[expect.stringContaining(text)]]);
+    },
+  );
 
   it('count and clear only their own keys, and track their memory', () => {
     const { run, machine } = scripted();

@@ -44,6 +44,24 @@ describe('the types of defineMachine', () => {
     expectTypeOf<Queries['size']>().returns.resolves.toEqualTypeOf<number>();
   });
 
+  it('accepts a result of type any, but not a promise of it', () => {
+    const parse = () => JSON.parse('1');
+    const base = { name: 'types', state };
+    const machine = defineMachine({
+      ...base,
+      commands: { plain: parse, object: { run: parse }, versioned: { run: { 1: parse } } },
+      queries: { parse, unknown: (): unknown => 1 },
+    });
+    expectTypeOf(machine.queryNames).toEqualTypeOf<readonly ('parse' | 'unknown')[]>();
+    // @ts-expect-error a handler must be synchronous
+    defineMachine({ ...base, commands: { a: () => Promise.resolve(parse()) } });
+    // @ts-expect-error a handler must always be synchronous
+    defineMachine({ ...base, commands: { a: (): number | Promise<number> => 1 } });
+    const run = (_: unknown, text: string) => JSON.parse(text);
+    // @ts-expect-error the schema produces a number
+    defineMachine({ ...base, commands: { a: { schema: parsed, run } } });
+  });
+
   it('reports misuse at compile time', () => {
     const misuse = () => {
       const machine = defineMachine({

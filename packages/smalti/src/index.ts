@@ -33,6 +33,7 @@ export {
   mapOf,
   PagedStore,
   type ReadonlyMachineMap,
+  type ScanRange,
 } from '@smalti/machine';
 export type {
   HandWrittenMachine,

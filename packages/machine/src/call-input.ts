@@ -1,0 +1,151 @@
+// A schema runs in the caller, and in the node that receives a client's call. It never runs on logged commands, so a stricter schema
+// cannot stop a replay.
+import { compareBytes, SmaltiError } from '@smalti/core';
+import { GIVEN_INPUT, type InputCheck } from '@smalti/core/internal';
+import type { Operation } from './handler-table.ts';
+import type { InputSchema, SchemaIssue } from './types.ts';
+import { inputCodec } from './value-codec.ts';
+
+type Kind = 'command' | 'query';
+/** The encoded output of a schema, or the reason why there is none. */
+type Output = Uint8Array | SmaltiError;
+
+interface Target {
+  readonly kind: Kind;
+  readonly name: string;
+  readonly schema: InputSchema | undefined;
+}
+
+const UNCHANGED = new Uint8Array(0);
+/** A node sends a client this many issues, and cuts their texts to this length, because an issue may quote an input of any size. */
+const MAX_ISSUES = 10;
+const MAX_ISSUE_LENGTH = 300;
+
+/** Validates and encodes an input in the caller. The result also carries the input before the schema, for a client to send. */
+export function encodeInput(target: Target, value: unknown): Uint8Array {
+  // This comes first, because a schema may change its argument.
+  const given = target.schema === undefined ? UNCHANGED : encoded(target, value);
+  const input = outputOf(target, value, (issues) => issues);
+  if (input instanceof SmaltiError) throw input;
+  if (given instanceof SmaltiError) return input;
+  return Object.defineProperty(input, GIVEN_INPUT, { value: isSame(given, input) ? UNCHANGED : given });
+}
+
+/** Returns a node's check of clients' calls. It never yields what its schema makes of the changed output of a client's schema. */
+export function inputCheck(kind: Kind, operations: ReadonlyMap<string, Operation>): InputCheck {
+  return ({ name, input }, given) => {
+    // A command that this node lacks has a newer version than the node, and is refused for that reason.
+    const target = { kind, name, schema: operations.get(name)?.schema };
+    if (target.schema === undefined) return { input };
+    if (given === null) {
+      // Even a rejection proves nothing: a schema that parses a string into a number rejects its own output.
+      const again = nodeOutputOf(target, input, input);
+      return isSame(again, input) ? { input } : { rejection: again instanceof SmaltiError ? again : null };
+    }
+    const output = nodeOutputOf(target, given.length === 0 ? input : given, input);
+    if (given.length > 0 && !isSame(output, input)) {
+      // The schemas differ. The client's may convert a unit or add a default that this node's only validates.
+      const again = nodeOutputOf(target, input, input);
+      if (isSame(again, input)) return { input };
+      if (again instanceof SmaltiError && isSame(output, given)) throw again;
+    }
+    if (output instanceof SmaltiError) throw output;
+    return { input: output };
+  };
+}
+
+export function outcomeOf(kind: Kind) {
+  return kind === 'command' ? 'not-applied' : 'none';
+}
+
+/** Runs the schema on encoded input. A caller's `Buffer` is decoded as a `Uint8Array`, so both are tried to get the `expected` output. */
+function nodeOutputOf(target: Target, bytes: Uint8Array, expected: Uint8Array): Output {
+  const plain = caughtOutputOf(target, decoded(target, bytes));
+  if (isSame(plain, expected)) return plain;
+  const holder = { value: decoded(target, bytes) };
+  if (!convertToBuffers(holder)) return plain;
+  const buffered = caughtOutputOf(target, holder.value);
+  return plain instanceof SmaltiError || isSame(buffered, expected) ? buffered : plain;
+}
+
+/** Replaces each `Uint8Array` in a decoded value. Returns false if there is none. */
+function convertToBuffers(parent: object): boolean {
+  const { Buffer: buffers } = globalThis as { Buffer?: { from(bytes: Uint8Array): Uint8Array } };
+  let hasBytes = false;
+  for (const [key, value] of Object.entries(parent)) {
+    if (value instanceof Uint8Array) hasBytes = Reflect.set(parent, key, buffers?.from(value) ?? value);
+    else if (typeof value === 'object' && value !== null && convertToBuffers(value)) hasBytes = true;
+  }
+  return hasBytes;
+}
+
+function caughtOutputOf(target: Target, value: unknown): Output {
+  try {
+    return outputOf(target, value, plainIssues);
+  } catch (cause) {
+    return invalid(target, 'BAD_OPTION', "its schema threw an exception: see the node's log", { cause });
+  }
+}
+
+/** @param shown selects what an error shows of the issues. @throws whatever the schema throws. */
+function outputOf(target: Target, value: unknown, shown: typeof plainIssues): Output {
+  const { kind, name, schema } = target;
+  const validation = schema?.['~standard'].validate(value) ?? { value };
+  if ('then' in validation) {
+    validation.then(undefined, () => {});
+    const text = `the schema of the ${kind} ${name} is asynchronous, which would reorder calls: use a synchronous schema`;
+    return new SmaltiError('BAD_OPTION', text, { outcome: outcomeOf(kind) });
+  }
+  if (validation.issues === undefined) return encoded(target, validation.value);
+  const issues = shown(validation.issues);
+  const texts = issues.map((issue) => {
+    const place = keysOf(issue).map(String).join('.');
+    return place === '' ? issue.message : `${place}: ${issue.message}`;
+  });
+  return invalid(target, 'BAD_OPTION', texts.join('; '), { details: { issues } });
+}
+
+/** Keeps only the standard fields, because the issues of a library can be circular. */
+function plainIssues(issues: readonly SchemaIssue[]): readonly SchemaIssue[] {
+  const cut = (text: unknown): string => String(text).slice(0, MAX_ISSUE_LENGTH);
+  return [...issues].slice(0, MAX_ISSUES).map((issue) => ({
+    message: cut(issue.message),
+    path: keysOf(issue).map((key) => (typeof key === 'number' ? key : cut(key))),
+  }));
+}
+
+function keysOf({ path = [] }: SchemaIssue): PropertyKey[] {
+  return Array.from(path, (part) => (typeof part === 'object' ? part.key : part));
+}
+
+function encoded(target: Target, value: unknown): Output {
+  try {
+    return inputCodec.encode(value);
+  } catch (cause) {
+    return invalid(target, 'ENCODING', (cause as Error).message, { cause });
+  }
+}
+
+function decoded(target: Target, bytes: Uint8Array): unknown {
+  try {
+    return inputCodec.decode(bytes);
+  } catch (error) {
+    throw invalid(target, 'ENCODING', (error as Error).message);
+  }
+}
+
+function isSame(output: Output, bytes: Uint8Array): boolean {
+  return ArrayBuffer.isView(output) && compareBytes(output, bytes) === 0;
+}
+
+function invalid(
+  { kind, name }: Target,
+  code: 'BAD_OPTION' | 'ENCODING',
+  why: string,
+  more: { readonly cause?: unknown; readonly details?: Record<string, unknown> } = {},
+): SmaltiError {
+  return new SmaltiError(code, `invalid input for the ${kind} ${name}: ${why}`, {
+    outcome: outcomeOf(kind),
+    ...more,
+  });
+}

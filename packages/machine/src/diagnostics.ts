@@ -1,0 +1,70 @@
+import type { Logger, Snapshot, SnapshotItem } from '@smalti/core';
+import type { MachineDiagnostics } from '@smalti/core/internal';
+import { decodeText, stringOf } from './binary-string.ts';
+import type { HandlerTable } from './handler-table.ts';
+
+/** Reports the mistakes that one replica finds in its definition. */
+export class Diagnostics implements MachineDiagnostics {
+  /** The name of the last command, if its handler failed. */
+  failedCommand: string | null = null;
+  readonly #table: HandlerTable;
+  readonly #capture: () => Snapshot;
+  readonly #warned = new Set<string>();
+  #logger: Pick<Logger, 'warn'> | null = null;
+
+  constructor(table: HandlerTable, capture: () => Snapshot) {
+    this.#table = table;
+    this.#capture = capture;
+  }
+
+  readonly warn = (subject: string, text: string): void => {
+    if (this.#logger === null || this.#warned.has(subject)) return;
+    this.#warned.add(subject);
+    try {
+      this.#logger.warn(`${this.#table.name}: ${text}`);
+    } catch {
+      // The exception of a logger would reach the handler on this replica alone.
+    }
+  };
+
+  warnTo(logger: Pick<Logger, 'warn'>): void {
+    this.#logger = logger;
+  }
+
+  checkMaps(): void {
+    for (const [name, size] of storedMaps(this.#capture())) {
+      if (this.#table.maps.includes(name)) continue;
+      const text = `the stored map ${name} has ${size} ${size === 1 ? 'key' : 'keys'}, but is not declared in state, so no handler can read it. Declare it again. To rename or remove a map, copy or clear it in a command`;
+      this.warn(`map ${name}`, text);
+    }
+  }
+
+  takeFailedCommand(): string | null {
+    const name = this.failedCommand;
+    this.failedCommand = null;
+    return name;
+  }
+}
+
+/** Returns the size of each map that has keys, and releases the snapshot. Bisecting by rank reads fewer chunks than seeking by key. */
+function storedMaps(snapshot: Snapshot): Map<string, number> {
+  const sizes = new Map<string, number>();
+  const nameAt = (rank: number): string => {
+    const { key } = snapshot.items(rank, rank + 1)[0] as SnapshotItem;
+    return decodeText(stringOf(key.subarray(0, key.indexOf(0))));
+  };
+  try {
+    for (let start = 0, end = 0; start < snapshot.length; start = end) {
+      const name = nameAt(start);
+      end = snapshot.length;
+      for (let last = start, probe = end - 1; last < probe; probe = Math.floor((last + end) / 2)) {
+        if (nameAt(probe) === name) last = probe;
+        else end = probe;
+      }
+      sizes.set(name, end - start);
+    }
+    return sizes;
+  } finally {
+    snapshot.release();
+  }
+}
