@@ -14,6 +14,7 @@ import {
   SmaltiError,
   toHex,
 } from '@smalti/core';
+import { diagnosticsOf } from '@smalti/core/internal';
 import {
   type CheckedCheckpoints,
   type CheckpointOwner,
@@ -179,6 +180,7 @@ class Node implements SmaltiNode {
     const paging = pagingOf(given, machine, platform.hasher);
     const checkpoints = given === undefined ? null : checkpointsOf(given, store, paging);
     machine.views = paging?.views ?? null;
+    diagnosticsOf(machine.inner)?.warnTo(platform.logger);
     if (checkpoints?.cutsLog === false) platform.logger.warn(LOG_STAYS);
     refuseOtherMachine(join, slot, this.#marks.recipes);
     const isNew = !store.groups.includes(slot);

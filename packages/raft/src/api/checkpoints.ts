@@ -66,7 +66,7 @@ export interface CheckpointStatus {
   readonly pruned: Index;
   /** The reason why this node's state is quarantined, or null. */
   readonly diverged: string | null;
-  /** The alarm about a state that diverged, which outlasts the repair. Absent if there is none. */
+  /** The alarm about a state that diverged, which outlasts the repair, or about a disputed checkpoint, until one is agreed. Absent if there is none. */
   readonly divergenceAlarm?: string;
   /** Absent without paging. */
   readonly paging?: PagingStatus;

@@ -152,6 +152,13 @@ export function unreadableResult(cause: unknown, id: CommandId | null): GroupErr
   return commandError('ENCODING', text, 'unknown', id, cause);
 }
 
+export function unreadableOnLeader(reason: string, outcome: Outcome, id: CommandId | null): GroupError {
+  const text = `the leader refused the command, so check that all members run the same code: ${reason}`;
+  if (outcome !== 'unknown') return callError('ENCODING', text, outcome);
+  // `ENCODING` with an unknown outcome would promise that the command was applied.
+  return commandError('UNKNOWN_OUTCOME', `${text}. An earlier leader may have logged it`, outcome, id);
+}
+
 export function outOfOrder(next: number, outcome: Outcome, id: CommandId | null): GroupError {
   const text = `the client session expects sequence number ${next}, but got ${id?.sequence}: the command was not applied`;
   return commandError('OUT_OF_ORDER', text, outcome, id);

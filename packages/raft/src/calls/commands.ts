@@ -16,7 +16,14 @@ import {
   sessionKeyOf,
   type Term,
 } from '@smalti/core';
-import { aborted, offline, overtaken, sessionUnknown, unknownOutcome } from '../api/errors.ts';
+import {
+  aborted,
+  offline,
+  overtaken,
+  sessionUnknown,
+  unknownOutcome,
+  unreadableOnLeader,
+} from '../api/errors.ts';
 import type { CommandOptions } from '../api/group.ts';
 import type { CommandPreparer } from '../api/preparer.ts';
 import type { GroupContext } from '../group/context.ts';
@@ -311,6 +318,13 @@ export class Commands {
     request.envelopes = [];
     this.#giveUp(request, error);
     request.span = request.envelopes.length;
+  }
+
+  /** Fails a requeued request that the leader cannot decode. Returns false if the request has ended, or has become a fill. */
+  rejectedByLeader(request: Request, reason: string): boolean {
+    if (request.state === 'done' || request.commands.length === 0) return false;
+    this.#giveUp(request, unreadableOnLeader(reason, outcomeOf(request), idOf(request)));
+    return true;
   }
 
   /** Requeues, in order, the requests that were sent to a lost leader. Commands sent with `feed` are not resent. */

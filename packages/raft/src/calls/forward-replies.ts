@@ -1,13 +1,20 @@
 import type { Index, MemberKey, Term } from '@smalti/core';
 import type { GroupMessage } from '@smalti/wire';
 
+/** Explains why a forward was refused. */
+export interface RefusalCause {
+  /** True if the leader lacked capacity. */
+  readonly full?: boolean | undefined;
+  /** The position, from 1, of an envelope that this leader will never accept, and the reason. */
+  readonly rejected?: number | undefined;
+  readonly reason?: string | undefined;
+}
+
 /** The reply to one forward (a batch of forwarded commands). `first` is 0 if the forward was refused. */
-interface Reply {
+interface Reply extends RefusalCause {
   readonly term: Term;
   readonly id: number;
   readonly first: Index;
-  /** True if the forward was refused for lack of capacity. */
-  readonly full?: boolean;
 }
 
 /** The replies that have not been sent to a follower yet. */
@@ -46,7 +53,7 @@ export class ForwardReplies {
     if (owed === undefined && this.#sendReply(to, reply)) return;
     const debt = owed ?? { placed: null, refused: null };
     if (reply.first > 0) debt.placed = reply;
-    else debt.refused ??= reply;
+    else if (debt.refused === null || reply.id < debt.refused.id) debt.refused = reply;
     this.#debts.set(to, debt);
     this.#pay(to, debt);
   }

@@ -4,6 +4,7 @@ import type { GroupContext } from '../group/context.ts';
 import type { Retry } from '../group/retry.ts';
 import type { Backlog } from './backlog.ts';
 import type { Commands } from './commands.ts';
+import type { RefusalCause } from './forward-replies.ts';
 import type { Request } from './request.ts';
 
 /** Requests that were forwarded together. */
@@ -89,16 +90,14 @@ export class Forwarding {
     }
   }
 
-  /**
-   * Handles the leader's reply. `first` is the index of the first command, or 0 for a refusal. `full` means that the leader lacked
-   * capacity.
-   */
-  answered(from: MemberKey, term: Term, id: number, first: Index, full = false): void {
+  /** Handles the leader's reply. `first` is the index of the first command, or 0 for a refusal. */
+  answered(from: MemberKey, term: Term, id: number, first: Index, cause: RefusalCause = {}): void {
     const forward = this.#sent.get(id);
     if (forward === undefined || forward.to !== from || forward.term !== term) return;
     if (first === 0) {
-      if (full) this.#backlog.setFull(true);
+      if (cause.full) this.#backlog.setFull(true);
       this.#refused(id);
+      this.#dropRejected(forward, cause);
       return;
     }
     this.#atOnce = 2 * this.#atOnce < SLOW_START.forwards ? 2 * this.#atOnce : Number.POSITIVE_INFINITY;
@@ -124,6 +123,18 @@ export class Forwarding {
     this.#held = true;
     this.#atOnce = 1;
     this.#retry.later();
+  }
+
+  /** Fails the request that the leader will never accept, so that the others can be resent at once. */
+  #dropRejected({ requests }: Forward, { rejected, reason = '' }: RefusalCause): void {
+    if (rejected === undefined) return;
+    let end = 0;
+    for (const request of requests) {
+      end += request.span;
+      if (end < rejected) continue;
+      if (this.#commands.rejectedByLeader(request, reason)) this.release();
+      return;
+    }
   }
 
   /** Requeues session commands for the next leader, since the previous one may or may not have received them. */

@@ -12,13 +12,14 @@ import type { GroupContext } from '../group/context.ts';
 import type { Backlog, Room } from './backlog.ts';
 import type { BeforeAppend } from './before-append.ts';
 import type { Commands } from './commands.ts';
-import { ForwardReplies } from './forward-replies.ts';
+import { ForwardReplies, type RefusalCause } from './forward-replies.ts';
 import { PLAIN_ROUND, type PreparedRound } from './prepared-round.ts';
 import type { Request } from './request.ts';
 import type { MarkQueues, SlowCommands } from './slow-commands.ts';
 
 /** Commands that a follower has forwarded, and that wait to be proposed. */
 interface Foreign {
+  readonly sender: MemberKey;
   /** Null if the sender no longer waits for the reply. */
   from: MemberKey | null;
   readonly id: number;
@@ -48,6 +49,8 @@ interface Piece {
 const OVERHEAD_BYTES = 256;
 /** A preparation round takes at most this many of the node's own entries, because most of them may have to be requeued. */
 const MAX_ROUND_ENTRIES = 1_024;
+/** A codec's error message is cut to this length, because it may quote a command of any size. */
+const MAX_REASON_LENGTH = 500;
 
 /**
  * Batches a leader's own and forwarded commands into proposals. A batch is proposed at the end of an event loop turn, once the previous
@@ -108,7 +111,7 @@ export class Proposals {
       this.#foreignBytes >= limits.maxPendingBytes ||
       (this.#foreign.length > 0 && !hasRoom(this.#backlog.room));
     if (!mayTake || full) {
-      this.#refuse({ from, term, id }, mayTake);
+      this.#refuse({ from, term, id }, mayTake ? { full } : {});
       return;
     }
     this.#refused.delete(from);
@@ -116,6 +119,7 @@ export class Proposals {
     for (const envelope of envelopes) bytes += envelope.length + OVERHEAD_BYTES;
     const unprepared = envelopes.some((envelope) => this.#slow?.rounds.wants(envelope));
     this.#foreign.push({
+      sender: from,
       from,
       id,
       serial: ++this.#accepted,
@@ -227,7 +231,7 @@ export class Proposals {
     for (const [at, request] of own.entries()) {
       const refusal = this.#draft(round === null ? drafts : [], request.envelopes, null);
       // The sequence number of a refused request must still be consumed.
-      if (refusal !== null) this.#commands.refuse(request, refusal);
+      if (refusal !== null) this.#commands.refuse(request, refusal.error);
       if (round === null && refusal !== null)
         drafts.push(...request.envelopes.map((payload) => ({ kind: EntryKind.command, payload })));
       if (round === null || this.#addDrafts(drafts, request.envelopes, 0, round) === request.envelopes.length)
@@ -238,16 +242,21 @@ export class Proposals {
     return own;
   }
 
-  /** Adds drafts for all of the envelopes, or for none. @returns the error if they were rejected. */
-  #draft(drafts: EntryDraft[], envelopes: readonly Uint8Array[], from: MemberKey | null): SmaltiError | null {
+  /** Adds drafts for all of the envelopes, or for none. @returns the error and the position, from 1, of an envelope that was rejected. */
+  #draft(
+    drafts: EntryDraft[],
+    envelopes: readonly Uint8Array[],
+    from: MemberKey | null,
+  ): { readonly error: SmaltiError; readonly position: number } | null {
     const { length } = drafts;
     try {
       for (const envelope of envelopes)
         drafts.push({ kind: EntryKind.command, payload: this.#beforeAppend(envelope, from) });
       return null;
     } catch (error) {
+      const position = drafts.length - length + 1;
       drafts.length = length;
-      return error as SmaltiError;
+      return { error: error as SmaltiError, position };
     }
   }
 
@@ -297,18 +306,23 @@ export class Proposals {
 
   /** Adds the drafts of a forwarded batch, or refuses the batch and returns false. */
   #accept(drafts: EntryDraft[], item: Foreign): boolean {
-    const { term } = this.#context.consensus;
-    const { from } = item;
-    const refused = from === null ? undefined : this.#refused.get(from);
-    const follows = refused?.term === item.term && refused.id + 1 === item.id;
-    const refusal = item.term !== term || follows ? null : this.#draft(drafts, item.envelopes, from);
-    if (refusal !== null)
-      this.#context.note('warn', `refuses what ${from ?? 'a follower'} has forwarded: ${refusal.message}`);
-    if (item.term !== term || follows || refusal !== null) {
+    if (item.term !== this.#context.consensus.term) {
       this.#refuse(item);
       return false;
     }
-    return true;
+    const refusal = this.#draft(drafts, item.envelopes, item.sender);
+    if (refusal === null) return true;
+    const reason = refusal.error.message.slice(0, MAX_REASON_LENGTH);
+    this.#context.note('warn', `refuses what ${item.sender} has forwarded: ${reason}`);
+    this.#refuse(item, { rejected: refusal.position, reason });
+    // The sender resends its later batches too, so none of them may stay in the queue.
+    const follows = ({ sender, from }: Foreign): boolean => sender === item.sender && from === item.from;
+    for (const later of this.#foreign.filter(follows)) {
+      this.#foreignBytes -= later.bytes;
+      this.#refuse(later);
+    }
+    this.#foreign = this.#foreign.filter((each) => !follows(each));
+    return false;
   }
 
   /**
@@ -326,11 +340,11 @@ export class Proposals {
     for (const { bytes } of foreign) this.#foreignBytes += bytes;
   }
 
-  /** @param full true if the reason is lack of capacity. */
-  #refuse({ from, term, id }: Pick<Foreign, 'from' | 'term' | 'id'>, full = false): void {
+  #refuse({ from, term, id }: Pick<Foreign, 'from' | 'term' | 'id'>, cause: RefusalCause = {}): void {
     if (from === null) return;
-    this.#refused.set(from, { term, id });
-    this.#replies.give(from, { term, id, first: 0 as Index, ...(full ? { full } : {}) });
+    const last = this.#refused.get(from);
+    if (last?.term !== term || last.id < id) this.#refused.set(from, { term, id });
+    this.#replies.give(from, { term, id, first: 0 as Index, ...cause });
   }
 }
 

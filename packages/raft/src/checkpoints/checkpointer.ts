@@ -408,6 +408,15 @@ export class Checkpointer {
     return this.#quarantine.isRepairFailing;
   }
 
+  /** Describes a dispute that no later checkpoint has settled, and the saved states that diverged; null if there are neither. */
+  get divergenceAlarm(): string | null {
+    const saved = this.#deps.options.saver?.alarm ?? null;
+    const { disputed } = this.#checkpointsInLog;
+    if (disputed === null) return saved;
+    const text = `the replicas differed at the checkpoint at entry ${disputed}, and no majority agrees, so reads may depend on the node. Look for randomness, a clock or an edited handler in the state machine`;
+    return saved === null ? text : `${text}; ${saved}`;
+  }
+
   // Public API
 
   /** Requests a checkpoint. Concurrent requests share one. */
@@ -433,7 +442,7 @@ export class Checkpointer {
     const { progress, waiting } = this.#cutting;
     const own = open !== null && isAnchor(this.#own, open.at) ? (this.#own?.root ?? null) : null;
     const { leads } = this.#deps.context.consensus;
-    const divergenceAlarm = this.#deps.options.saver?.alarm ?? null;
+    const { divergenceAlarm } = this;
     const reports = open !== null && leads ? [...this.#deps.reports.of(open.at.index)] : [];
     return {
       kept: this.#kept.manifests,

@@ -52,6 +52,7 @@ export class CheckpointsInLog {
   #marker: { readonly index: Index; readonly time: number };
   /** The recent agreed checkpoints, oldest first. */
   #agreed: readonly Anchor[];
+  #disputed: Index | null = null;
   #bytes = 0;
   #entries = 0;
   #time: number;
@@ -91,6 +92,11 @@ export class CheckpointsInLog {
   /** The root hash and log position of the newest agreed checkpoint. */
   get agreed(): Anchor | null {
     return this.#agreed.at(-1) ?? null;
+  }
+
+  /** The index of the newest disputed checkpoint; null if there is none, or if a later one was agreed. */
+  get disputed(): Index | null {
+    return this.#disputed;
   }
 
   /** Returns the agreed root hash of a recent checkpoint, or null. */
@@ -152,7 +158,9 @@ export class CheckpointsInLog {
     const open = this.#open;
     if (open === null || open.at.index !== outcome.marker) return null;
     this.#open = null;
+    if (outcome.verdict === 'disputed') this.#disputed = open.at.index;
     if (outcome.verdict === 'agreed') {
+      this.#disputed = null;
       const all = [...this.#agreed, { at: open.at, root: outcome.root }];
       this.#agreed = all.filter(({ at }, i) => i >= all.length - MAX_AGREED_ROOTS || isNeeded(at));
     }

@@ -158,7 +158,7 @@ export class Arrivals implements BondEvents {
       if (bonds.get(from) !== bond) return;
       proposals.receive(from, body.term, body.id, body.envelopes);
     } else if (body.type === 'forward-reply') {
-      forwarding.answered(from, body.term, body.id, body.first, body.full);
+      forwarding.answered(from, body.term, body.id, body.first, body);
     } else if (body.type === 'sync') {
       syncChannels.of(bond).received(body);
     } else if (body.type === 'sync-receipt') {

@@ -1,4 +1,5 @@
 import type { Cursor, Index, SmaltiError } from '@smalti/core';
+import { diagnosticsOf } from '@smalti/core/internal';
 import {
   closed,
   type Distrust,
@@ -117,7 +118,11 @@ export class Endings implements GroupEndings {
     const { health, events, nodeState, admission, reads, commands, platform } = this.#group;
     health.failMachine(cause);
     const why = cause instanceof Error ? cause.message : String(cause);
-    platform.logger.error(`the state machine failed at entry ${at.index}: ${why}`, { index: at.index });
+    const command = diagnosticsOf(this.#group.options.machine.inner)?.takeFailedCommand() ?? null;
+    const text = `the state machine failed at entry ${at.index}: ${why}`;
+    const fields = { index: at.index, error: cause };
+    if (command === null) platform.logger.error(text, fields);
+    else platform.logger.error(`${text} (command ${command})`, { ...fields, command });
     admission.close(machineFailed(cause, 'none'));
     reads.failAll(() => machineFailed(cause, 'none'));
     commands.failAll((outcome, id) => machineFailed(cause, outcome, id));

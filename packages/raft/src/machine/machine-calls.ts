@@ -11,6 +11,7 @@ import {
   type StateMachine,
   StateSection,
 } from '@smalti/core';
+import { diagnosticsOf } from '@smalti/core/internal';
 import type { InitialState, Loaded } from '../checkpoints/load.ts';
 
 /**
@@ -79,6 +80,7 @@ export function installChecked(
   }
   // A machine's initial state may have items.
   if (root === null) return;
+  checkMaps(machine);
   const stored = root.sections.find((section) => section.name === StateSection.machine)?.items;
   const installed = countItems(machine, root.machine.version, logger);
   if (/* mark: item-count */ installed === null || installed === stored) return;
@@ -86,6 +88,12 @@ export function installChecked(
     `after installSnapshot, ${name} has ${installed} items, but the checkpoint at ${root.anchor.index} has ${stored}. Check that ` +
     'append keeps every item, and that installSnapshot replaces the whole state. A change of the items needs a new version of the machine';
   throw new SmaltiError('MACHINE_FAILED', text, { details: { installed, stored } });
+}
+
+function checkMaps({ inner, views }: AnyCheckedMachine): void {
+  const check = (): void => diagnosticsOf(inner)?.checkMaps();
+  if (views === null) check();
+  else views.probe(check);
 }
 
 /** With paging, records the items with which a machine was created, for every replay from the first entry. Call it before any install. */

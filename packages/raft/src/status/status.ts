@@ -83,7 +83,8 @@ function troubleOf(group: GroupComponents, machineFailure: MachineFailureStatus 
   const { view } = group.consensus;
   if (health.fault !== null) return health.fault.message;
   if (health.left !== null) return health.left.message;
-  const divergence = group.options.checkpoints?.saver?.alarm ?? null;
+  const divergence =
+    group.replica?.checkpoints?.divergenceAlarm ?? group.options.checkpoints?.saver?.alarm ?? null;
   if (health.distrust !== null)
     return [distrusted(health.distrust, 'none').message, ...(divergence === null ? [] : [divergence])].join(
       '; ',

@@ -19,7 +19,7 @@ import { limitsOf, MAX_BATCH_BYTES } from '../../src/api/defaults.ts';
 import type { Limits } from '../../src/api/options.ts';
 import { Admission } from '../../src/calls/admission.ts';
 import { Backlog } from '../../src/calls/backlog.ts';
-import type { BeforeAppend } from '../../src/calls/before-append.ts';
+import { type BeforeAppend, rejectUndecodable } from '../../src/calls/before-append.ts';
 import { Commands } from '../../src/calls/commands.ts';
 import { Forwarding } from '../../src/calls/forwarding.ts';
 import { HandleCalls } from '../../src/calls/handle-calls.ts';
@@ -100,8 +100,8 @@ function bench(given: Partial<Limits> = {}, beforeAppend: BeforeAppend = (envelo
   };
   /** The follower gets every reply. */
   const answer = (): void => {
-    for (const { id, first, full } of replies.splice(0))
-      forwarding.answered(LEADER, TERM, id, first as Index, full);
+    for (const { id, first, ...cause } of replies.splice(0))
+      forwarding.answered(LEADER, TERM, id, first as Index, cause);
   };
   return {
     sim,
@@ -481,18 +481,112 @@ describe('the hook before the append', () => {
     expect(own.size).toBe(4);
   });
 
-  it('refuses a forward and all later ones until it is accepted', () => {
+  it('refuses a forward and all later ones until it is accepted, if the follower ignores the reason as 0.5.0 does', () => {
     const refuses = { nines: true };
-    const { send, arrive, proposals, goOn, log } = bench({}, looks(refuses));
+    const { replies, send, arrive, proposals, goOn, log } = bench({}, looks(refuses));
     for (const value of [1, 9, 3]) {
       send(value);
       arrive();
     }
     proposals.turn(false);
     expect(log).toEqual([1]);
+    for (const reply of replies) Object.assign(reply, { rejected: undefined });
     refuses.nines = false;
     send(4);
     goOn(3);
     expect(log).toEqual([1, 9, 3, 4]);
+  });
+});
+
+describe('a forwarded command that the leader cannot decode', () => {
+  const BAD = 66;
+  const FILL = 0;
+  const decode = ([value]: Uint8Array): void => {
+    if (value === BAD) throw new Error('no such command');
+  };
+  function strictLeader() {
+    const errors: (SmaltiError | null)[] = [];
+    const settle: Settle = (error) => void errors.push(error);
+    return { ...bench({}, rejectUndecodable({ commands: { decode } as never })), errors, settle };
+  }
+
+  it.each([
+    ['session', [1, 2, FILL, 4, FILL, 5]],
+    ['feed', [1, 2, 4, 5]],
+  ] as const)('fails with the reason, and its neighbours follow without a delay (%s)', (type, expected) => {
+    const { commands, forwarding, proposals, arrive, answer, log, errors, settle } = strictLeader();
+    const calls = new HandleCalls();
+    for (const run of [[1, 2], [3, BAD], [4], [BAD], [5]])
+      commands.send(
+        run.map((value) => Uint8Array.of(value)),
+        { type },
+        calls,
+        {},
+        settle,
+      );
+    for (let round = 0; round < 3; round++) {
+      forwarding.turn();
+      arrive();
+      proposals.turn(false);
+      answer();
+    }
+    expect(log).toEqual(expected);
+    const refusal = {
+      code: 'ENCODING',
+      outcome: 'not-applied',
+      message: expect.stringContaining('no such command'),
+    };
+    expect(errors.filter((error) => error !== null)).toMatchObject([refusal, refusal]);
+  });
+
+  it('has an unknown outcome if an earlier leader may have a copy', () => {
+    const { send, forwards, forwarding, goOn, errors, settle } = strictLeader();
+    send(BAD, false, settle);
+    forwards.length = 0;
+    forwarding.leaderLost();
+    goOn(2);
+    expect(errors).toMatchObject([
+      { code: 'UNKNOWN_OUTCOME', outcome: 'unknown', details: { id: { sequence: 1 } } },
+    ]);
+  });
+
+  it('is not blamed on a neighbour after its caller has given up', () => {
+    const { commands, forwarding, goOn, log } = strictLeader();
+    const [calls, caller] = [new HandleCalls(), new AbortController()];
+    commands.send(
+      [Uint8Array.of(1), Uint8Array.of(BAD)],
+      { type: 'session' },
+      calls,
+      { signal: caller.signal },
+      () => {},
+    );
+    commands.send([Uint8Array.of(2)], { type: 'session' }, calls, {}, () => {});
+    forwarding.turn();
+    caller.abort();
+    goOn(2);
+    expect(log).toEqual([FILL, 2]);
+  });
+
+  it('is not overtaken, even if a later batch was refused first and the replies were delayed', () => {
+    const { send, arrive, proposals, lane, goOn, log } = strictLeader();
+    for (const value of [BAD, 2, 3, 4]) send(value, true);
+    lane.full = true;
+    arrive();
+    arrive();
+    arrive(0);
+    proposals.turn(false);
+    lane.full = false;
+    proposals.turn(false);
+    goOn(3);
+    expect(log).toEqual([2, 3, 4]);
+  });
+
+  it('is not logged after its sender has disconnected', () => {
+    const { send, arrive, proposals, log } = strictLeader();
+    send(BAD);
+    arrive();
+    proposals.forget(FOLLOWER);
+    proposals.turn(false);
+    expect(log).toEqual([]);
   });
 });

@@ -2504,6 +2504,12 @@ export namespace smalti {
                 /** ForwardReply full. */
                 full: boolean;
 
+                /** ForwardReply rejected. */
+                rejected: number;
+
+                /** ForwardReply reason. */
+                reason: string;
+
                 /**
                  * Creates a new ForwardReply instance using the specified properties.
                  * @param [properties] Properties to set
@@ -2547,6 +2553,12 @@ export namespace smalti {
 
                     /** ForwardReply full */
                     full?: (boolean|null);
+
+                    /** ForwardReply rejected */
+                    rejected?: (number|null);
+
+                    /** ForwardReply reason */
+                    reason?: (string|null);
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

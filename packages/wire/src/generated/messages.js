@@ -3713,6 +3713,8 @@ export const smalti = $root.smalti = (() => {
                 ForwardReply.prototype.id = 0;
                 ForwardReply.prototype.first = 0;
                 ForwardReply.prototype.full = false;
+                ForwardReply.prototype.rejected = 0;
+                ForwardReply.prototype.reason = "";
 
                 ForwardReply.create = function(properties) {
                     return new ForwardReply(properties);
@@ -3733,6 +3735,10 @@ export const smalti = $root.smalti = (() => {
                         writer.uint32(24).uint64(message.first);
                     if (message.full != null && $Object.hasOwnProperty.call(message, "full") && message.full !== false)
                         writer.uint32(32).bool(message.full);
+                    if (message.rejected != null && $Object.hasOwnProperty.call(message, "rejected") && (typeof message.rejected === "object" ? message.rejected.low || message.rejected.high : message.rejected !== 0))
+                        writer.uint32(40).uint64(message.rejected);
+                    if (message.reason != null && $Object.hasOwnProperty.call(message, "reason") && message.reason !== "")
+                        writer.uint32(50).string(message.reason);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -3800,6 +3806,24 @@ export const smalti = $root.smalti = (() => {
                                     message.full = value;
                                 else
                                     delete message.full;
+                                continue;
+                            }
+                        case 5: {
+                                if (wireType !== 0)
+                                    break;
+                                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
+                                    message.rejected = value;
+                                else
+                                    delete message.rejected;
+                                continue;
+                            }
+                        case 6: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.reason = value;
+                                else
+                                    delete message.reason;
                                 continue;
                             }
                         }

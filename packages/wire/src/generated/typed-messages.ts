@@ -165,6 +165,8 @@ export function readGroupMessage(message: smalti.group.v1.GroupMessage, body: No
         id: raw.id,
         first: raw.first as Index,
         full: raw.full || undefined,
+        rejected: raw.rejected || undefined,
+        reason: raw.reason || undefined,
       };
     }
     case 'birth': {
@@ -746,6 +748,9 @@ export interface ForwardReply {
   readonly first: Index;
   /** True if they were refused for lack of capacity, so a retry may succeed. Older releases do not set it. */
   readonly full?: boolean | undefined;
+  /** The position, from 1, of an envelope that the sender will never accept, and the reason. Releases up to 0.5.0 set neither. */
+  readonly rejected?: number | undefined;
+  readonly reason?: string | undefined;
 }
 
 /**

@@ -151,6 +151,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'raft/topic-link',
     'raft/member-topics',
   ],
+  'bounds the text of an error': ['raft/proposals:MAX_REASON_LENGTH'],
   'a guard against input that no member sends': [
     'core/bond-table',
     'core/link-session:MAX_FAILURES_OF_A_STRANGER',
