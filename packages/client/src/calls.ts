@@ -13,7 +13,7 @@ import {
 import { Fifo, type KvCommand, type KvQuery, overlaps } from '@smalti/keyspace/wire';
 import type { Link } from './link.ts';
 import { type Answer, errorOf, type OutgoingRequest, type Reply } from './protocol/frames.ts';
-import { MAX_CALLS_PER_LANE, MAX_LANE_BYTES } from './protocol/limits.ts';
+import { FRAME_BYTES, MAX_CALLS_PER_LANE, MAX_LANE_BYTES } from './protocol/limits.ts';
 
 /** Slow frames postpone the default timeout, but by no more than this. */
 const MAX_POSTPONED_MS = 300_000;
@@ -43,6 +43,8 @@ export interface CallSpec {
   readonly kind: CallKind;
   /** The encoded command, or, for other calls, the encoded bytes inside `request`. */
   readonly payload: Uint8Array;
+  /** For a defined machine, the input before the schema, with which the node checks the call. */
+  readonly given?: Uint8Array | undefined;
   /** The request of a call that is not a command. */
   readonly request?: OutgoingRequest;
   /** The keyspace's command or query; null for a custom state machine. */
@@ -154,6 +156,13 @@ export class Calls {
     return this.#open.size > 0 || this.#sent.size > 0;
   }
 
+  /** True while a query of a custom state machine is in flight. */
+  get hasCustomQuery(): boolean {
+    for (const { spec } of this.#sent.values())
+      if (spec.operation === null && spec.request?.read != null) return true;
+    return false;
+  }
+
   /** How long the node may be silent while a lease renewal is pending; infinite if no renewal is pending. */
   get renewalFailoverMs(): number {
     let failoverMs = Number.POSITIVE_INFINITY;
@@ -189,7 +198,7 @@ export class Calls {
 
   call(spec: CallSpec, { signal, timeoutMs }: CallOptions = {}): Promise<Answered> {
     const { link, clock, nextId } = this.#deps;
-    const { kind, payload } = spec;
+    const { kind } = spec;
     const lane = this.#lanes[kind];
     return new Promise((resolve, reject) => {
       const call: Call = {
@@ -211,7 +220,7 @@ export class Calls {
       };
       if (link.ended.aborted) throw endError(link.ended.reason, call);
       if (signal?.aborted) throw abortError(call);
-      if (lane.waitingBytes > 0 && lane.waitingBytes + payload.length > MAX_WAITING_BYTES) {
+      if (lane.waitingBytes > 0 && lane.waitingBytes + bytesOf(spec) > MAX_WAITING_BYTES) {
         const text = `more than ${MAX_WAITING_BYTES} bytes of calls are waiting in this client: await some of them first`;
         throw new SmaltiError('OVERLOADED', text, { outcome: outcomeOf(call), retryable: true });
       }
@@ -221,7 +230,7 @@ export class Calls {
       this.#open.set(call.id, call);
       if (kind === 'write' || kind === 'publish') this.#openWrites++;
       lane.waiting.add(call);
-      lane.waitingBytes += payload.length + CALL_BYTES;
+      lane.waitingBytes += bytesOf(spec) + CALL_BYTES;
       this.#pump(lane);
     });
   }
@@ -322,11 +331,11 @@ export class Calls {
         else if (kind === 'write' && !this.#number(call)) return;
       }
       lane.waiting.shift();
-      lane.waitingBytes -= payload.length + CALL_BYTES;
+      lane.waitingBytes -= bytesOf(call.spec) + CALL_BYTES;
       if (call.isSettled) continue;
       call.state = 'sent';
       lane.inFlight++;
-      lane.inFlightBytes += payload.length;
+      lane.inFlightBytes += bytesOf(call.spec);
       this.#sent.set(call.id, call);
       this.#transmit(call, true);
     }
@@ -382,16 +391,22 @@ export class Calls {
     const { id, sequence, spec } = call;
     const { kind, payload, request } = spec;
     const { link } = this.#deps;
+    const bytes = bytesOf(spec);
+    // A node closes the connection if a frame is too large.
+    const fits = bytes <= (link.welcome?.maxCommandBytes ?? 0) + FRAME_BYTES;
+    const given = fits ? (spec.given ?? null) : null;
     if (kind === 'write') {
       if (!first) call.sentAt = this.#deps.clock.now();
       const through = (this.#session?.writes.at(0)?.sequence ?? sequence) - 1;
       const write = call.isSettled
         ? { sequence, through, fill: true }
-        : { sequence, through, first, command: payload };
-      link.send({ id, write }, payload.length);
+        : { sequence, through, first, command: payload, given };
+      link.send({ id, write }, bytes);
     } else if (kind === 'renewal') {
       call.sentAt = this.#deps.clock.now();
       link.send({ id, write: { command: payload } }, payload.length);
+    } else if (given !== null) {
+      link.send({ id, read: { ...request?.read, given } }, bytes);
     } else {
       link.send({ id, ...request }, payload.length);
     }
@@ -402,7 +417,7 @@ export class Calls {
     call.state = 'settled';
     this.#sent.delete(call.id);
     lane.inFlight--;
-    lane.inFlightBytes -= call.spec.payload.length;
+    lane.inFlightBytes -= bytesOf(call.spec);
     const writes = this.#session?.writes;
     while (writes?.at(0)?.state === 'settled') writes.shift();
   }
@@ -496,6 +511,10 @@ export class Calls {
  */
 export function defaultDeadline({ slowFrameAt }: Link, since: number): number {
   return Math.min(Math.max(since, slowFrameAt), since + MAX_POSTPONED_MS) + DEFAULT_CALL_TIMEOUT_MS;
+}
+
+function bytesOf({ payload, given }: CallSpec): number {
+  return payload.length + (given?.length ?? 0);
 }
 
 function outcomeOf({ spec: { kind }, state }: Call): Outcome {

@@ -9,6 +9,8 @@ import type { NodeFrame, Read, Welcome } from './protocol/frames.ts';
 import { Subscriptions } from './subscriptions.ts';
 
 const WHILE_CALLING: LivenessTimeouts = { pingMs: 250, failoverMs: 1_500 };
+/** A custom query can silence its node until the node ends it, by default after 2 s. Leaving earlier would block the next node too. */
+const WHILE_QUERYING: LivenessTimeouts = { pingMs: 250, failoverMs: 2_500 };
 const WHILE_SUBSCRIBED: LivenessTimeouts = { pingMs: 3_000, failoverMs: 2_000 };
 /** Proxies close a connection that is idle for 30 to 60 seconds. */
 const WHILE_IDLE: LivenessTimeouts = { pingMs: 20_000, failoverMs: 5_000 };
@@ -92,7 +94,7 @@ export class Connection {
   read(
     read: Pick<Read, 'query'> & Partial<Pick<Read, 'conditions' | 'paged'>>,
     consistency: ReadConsistency,
-    spec: Pick<CallSpec, 'operation' | 'orphaned'>,
+    spec: Pick<CallSpec, 'operation' | 'orphaned' | 'given'>,
     options?: CallOptions,
   ): Promise<Answered> {
     const maxAgeMs = consistency === 'strong' || consistency === 'weak' ? null : maxAgeOf(consistency);
@@ -187,6 +189,7 @@ export class Connection {
   #vigilance(): LivenessTimeouts {
     const isFollowed = this.subscriptions.size > 0 || this.status.hasListeners;
     if (!this.#calls.isBusy) return isFollowed ? WHILE_SUBSCRIBED : WHILE_IDLE;
+    if (this.#calls.hasCustomQuery) return WHILE_QUERYING;
     const failoverMs = Math.max(MIN_FAILOVER_MS, this.#calls.renewalFailoverMs);
     if (failoverMs >= WHILE_CALLING.failoverMs) return WHILE_CALLING;
     return { pingMs: Math.min(WHILE_CALLING.pingMs, failoverMs / 2), failoverMs };

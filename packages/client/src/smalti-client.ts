@@ -11,6 +11,7 @@ import {
   readOptions,
 } from '@smalti/collections/backend';
 import { type Codec, checkedCodec, onAbort, SmaltiError } from '@smalti/core';
+import { givenInputOf } from '@smalti/core/internal';
 import type { CallsOf, MachineCommand, MachineDefinition, MachineQuery } from '@smalti/machine';
 import type { Connection } from './connection.ts';
 import type { ConnectionListener, ConnectionStatus } from './connection-status.ts';
@@ -90,14 +91,19 @@ export class MachineClient<Command, Query, Result> implements AsyncDisposable {
   async execute(command: Command, options: CallOptions = {}): Promise<Result> {
     const call = readOptions('a command', options, CALL_OPTIONS);
     const payload = encode(this.#codecs.commands, command);
-    return this.#resultOf(await this.#connection.call({ kind: 'write', payload, operation: null }, call));
+    const spec = { kind: 'write', payload, given: givenInputOf(command), operation: null } as const;
+    return this.#resultOf(await this.#connection.call(spec, call));
   }
 
-  /** Runs a query on a node. By default the read is linearizable. */
+  /**
+   * Runs a query on a node. By default the read is linearizable.
+   * @throws SmaltiError `TIMEOUT` with `details.reason` `query-limit` if the query runs longer than the node's `clientQueryTimeoutMs`.
+   */
   async query(query: Query, options: ReadOptions = {}): Promise<Result> {
     const { consistency = 'strong', ...call } = readOptions('a query', options, READ_OPTIONS);
     const read = { query: encode(this.#codecs.queries, query) };
-    return this.#resultOf(await this.#connection.read(read, consistency, { operation: null }, call));
+    const spec = { given: givenInputOf(query), operation: null };
+    return this.#resultOf(await this.#connection.read(read, consistency, spec, call));
   }
 
   /** The current state of the connection, for a health check or a banner. */

@@ -3,7 +3,7 @@ import { gzipSync } from 'node:zlib';
 import { build } from 'rolldown';
 import { expect, it } from 'vitest';
 
-it('the client bundles for browsers, with all its exports, into less than 79 kB gzipped, and loads only the code of schedules later', {
+it('the client bundles for browsers, with all its exports, into less than 80 kB gzipped, and loads only the code of schedules later', {
   timeout: 60_000,
 }, async () => {
   const input = join(import.meta.dirname, '../src/index.ts');
@@ -12,5 +12,5 @@ it('the client bundles for browsers, with all its exports, into less than 79 kB 
   const { output } = await build({ ...options, write: false, output: { minify: true } });
   expect(output.map(({ name }) => name)).toEqual(['index', 'cron-code']);
   expect(output[0].imports).toEqual([]);
-  expect(gzipSync(output[0].code).length).toBeLessThan(79_000);
+  expect(gzipSync(output[0].code).length).toBeLessThan(80_000);
 });

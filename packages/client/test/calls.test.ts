@@ -178,3 +178,23 @@ it('passes on which conditions the node has found to hold', async () => {
   await advance(10);
   expect(await holds).toEqual([true, false]);
 });
+
+it.each([
+  ['strong', null, true],
+  ['weak', null, true],
+  ['write', null, false],
+  ['strong', { op: 'get', key: 'k' }, false],
+] as const)(
+  'a %s call with the operation %o outwaits the time limit of a silent node: %s',
+  async (kind, operation, stays) => {
+    const { request } = KINDS[kind];
+    const nodes = new ScriptedNodes();
+    await nodes.open();
+    nodes.isSilent = true;
+    nodes.connection.call({ kind, payload: PAYLOAD, operation, ...(request && { request }) }).catch(() => {});
+    await advance(2_400);
+    expect(nodes.openSockets.has(1)).toBe(stays);
+    await advance(600);
+    expect(nodes.openSockets.has(1)).toBe(false);
+  },
+);

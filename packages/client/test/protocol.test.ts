@@ -142,3 +142,17 @@ it('reads the report of a stall as release 0.6.0 writes it, and assumes none fro
   expect(decodeNodeFrame(Uint8Array.of(0x20, 1, 0x48, 1))).toMatchObject({ online: true, stalled: true });
   expect(decodeNodeFrame(Uint8Array.of(0x20, 1))).toMatchObject({ online: true, stalled: false });
 });
+
+it('the original input of a call keeps its bytes, and an empty one differs from none', () => {
+  const frame = encodeClientFrame([
+    { write: { given: new Uint8Array(0) } },
+    { read: { given: Uint8Array.of(4, 5) } },
+    { write: {} },
+  ]);
+  expect(Buffer.from(frame).toString('hex')).toMatchInlineSnapshot(`"0a04120232000a061a04320204050a021200"`);
+  expect(requestsIn(frame).map(({ write, read }) => (write ?? read)?.given?.length)).toEqual([
+    0,
+    2,
+    undefined,
+  ]);
+});

@@ -420,6 +420,9 @@ export namespace smalti {
                 /** Write fill. */
                 fill: boolean;
 
+                /** Write given. */
+                given?: (Uint8Array|null);
+
                 /**
                  * Creates a new Write instance using the specified properties.
                  * @param [properties] Properties to set
@@ -467,6 +470,9 @@ export namespace smalti {
                     /** Write fill */
                     fill?: (boolean|null);
 
+                    /** Write given */
+                    given?: (Uint8Array|null);
+
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];
                 }
@@ -508,6 +514,9 @@ export namespace smalti {
 
                 /** Read paged. */
                 paged: boolean;
+
+                /** Read given. */
+                given?: (Uint8Array|null);
 
                 /**
                  * Creates a new Read instance using the specified properties.
@@ -555,6 +564,9 @@ export namespace smalti {
 
                     /** Read paged */
                     paged?: (boolean|null);
+
+                    /** Read given */
+                    given?: (Uint8Array|null);
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

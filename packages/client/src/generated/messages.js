@@ -717,6 +717,15 @@ export const smalti = $root.smalti = (() => {
                 Write.prototype.first = false;
                 Write.prototype.command = $util.newBuffer([]);
                 Write.prototype.fill = false;
+                Write.prototype.given = null;
+
+                let $oneOfFields;
+
+                // Virtual OneOf for proto3 optional field
+                $Object.defineProperty(Write.prototype, "_given", {
+                    get: $util.oneOfGetter($oneOfFields = ["given"]),
+                    set: $oneOfSetter($oneOfFields)
+                });
 
                 Write.create = function(properties) {
                     return new Write(properties);
@@ -739,6 +748,8 @@ export const smalti = $root.smalti = (() => {
                         writer.uint32(34).bytes(message.command);
                     if (message.fill != null && $Object.hasOwnProperty.call(message, "fill") && message.fill !== false)
                         writer.uint32(40).bool(message.fill);
+                    if (message.given != null && $Object.hasOwnProperty.call(message, "given"))
+                        writer.uint32(50).bytes(message.given);
                     return writer;
                 };
 
@@ -813,6 +824,13 @@ export const smalti = $root.smalti = (() => {
                                     delete message.fill;
                                 continue;
                             }
+                        case 6: {
+                                if (wireType !== 2)
+                                    break;
+                                message.given = reader.bytes();
+                                message._given = "given";
+                                continue;
+                            }
                         }
                         reader.skipType(wireType, _depth, tag);
                     }
@@ -843,12 +861,19 @@ export const smalti = $root.smalti = (() => {
                 Read.prototype.maxAgeMs = null;
                 Read.prototype.conditions = false;
                 Read.prototype.paged = false;
+                Read.prototype.given = null;
 
                 let $oneOfFields;
 
                 // Virtual OneOf for proto3 optional field
                 $Object.defineProperty(Read.prototype, "_maxAgeMs", {
                     get: $util.oneOfGetter($oneOfFields = ["maxAgeMs"]),
+                    set: $oneOfSetter($oneOfFields)
+                });
+
+                // Virtual OneOf for proto3 optional field
+                $Object.defineProperty(Read.prototype, "_given", {
+                    get: $util.oneOfGetter($oneOfFields = ["given"]),
                     set: $oneOfSetter($oneOfFields)
                 });
 
@@ -873,6 +898,8 @@ export const smalti = $root.smalti = (() => {
                         writer.uint32(32).bool(message.conditions);
                     if (message.paged != null && $Object.hasOwnProperty.call(message, "paged") && message.paged !== false)
                         writer.uint32(40).bool(message.paged);
+                    if (message.given != null && $Object.hasOwnProperty.call(message, "given"))
+                        writer.uint32(50).bytes(message.given);
                     return writer;
                 };
 
@@ -943,6 +970,13 @@ export const smalti = $root.smalti = (() => {
                                     message.paged = value;
                                 else
                                     delete message.paged;
+                                continue;
+                            }
+                        case 6: {
+                                if (wireType !== 2)
+                                    break;
+                                message.given = reader.bytes();
+                                message._given = "given";
                                 continue;
                             }
                         }
