@@ -5,6 +5,7 @@ import type { SimProcess, SimRandom } from '@smalti/simulator';
 import type { DefinedMember, MachineMember } from '../machine-member.ts';
 import type { Smalti } from '../smalti.ts';
 import { CLUSTER_INTERNALS, type ClusterInternals } from './cluster-internals.ts';
+import { compareReplicas } from './compare-replicas.ts';
 import { HeldLeases } from './held-leases.ts';
 import { ProcessSteps } from './process-steps.ts';
 import { type Host, RandomFaults } from './random-faults.ts';
@@ -114,7 +115,7 @@ export function explore<Command, Query, Result>(
  * Runs a scenario once for each seed, each time on a new test cluster. The seed determines the faults and everything that the cluster does,
  * so a run replays exactly, unless the scenario uses real time, randomness or I/O. The clock moves whenever the scenario waits.
  *
- * @throws ExploreError for the first seed whose scenario or worker throws, or SmaltiError `BAD_OPTION`.
+ * @throws ExploreError for the first seed whose scenario or worker throws, or whose replicas of a custom machine differ at the end; or SmaltiError `BAD_OPTION`.
  */
 export function explore(options: ExploreOptions, scenario: Scenario<Smalti>): Promise<void>;
 export async function explore(options: ExploreOptions, scenario: Scenario<never>): Promise<void> {
@@ -149,6 +150,7 @@ class SeedRun {
   hasInjected = false;
   readonly timeline: Timeline;
   readonly #seed: number;
+  readonly #isKeyspace: boolean;
   readonly #cluster: TestCluster<unknown>;
   readonly #internals: ClusterInternals;
   readonly #faultRandom: SimRandom;
@@ -169,6 +171,7 @@ class SeedRun {
     const { time } = this.#internals;
     this.timeline = new Timeline(time);
     this.#seed = seed;
+    this.#isKeyspace = isKeyspace;
     this.#cluster = cluster;
     this.#faultRandom = time.simulation.random.fork('faults');
     this.#leases = new HeldLeases(time.simulation, (text) => this.timeline.routine(text));
@@ -213,6 +216,7 @@ class SeedRun {
     });
     try {
       await time.drive(outcome);
+      if (!this.#isKeyspace) await time.drive(compareReplicas(this.#internals));
     } catch (error) {
       throw new ExploreError(this.#seed, [...this.timeline.lines], error, this.timeline.excerpt());
     } finally {
