@@ -342,7 +342,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
     ofStatus(
       'checkpoint.divergence.alarm',
       '',
-      "1 from the time that the node's state diverged from the majority's until an operator removes the saved state.",
+      "1 from the time that the node's state diverged from the majority's until an operator removes the saved state, and from a disputed checkpoint until one is agreed.",
       ({ checkpoints }) => flag(checkpoints?.divergenceAlarm !== undefined),
     ),
     ofStatus('checkpoint.distance', '{entry}', 'Entries committed since the newest checkpoint.', (status) => {

@@ -350,6 +350,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
       await this.#machineHost.close();
     });
     await this.#machineHost.open(withSpace, signal);
+    if (servers.http !== null) this.#machineHost.warnOfUncheckedInput(servers.tickets !== null, logger);
     if (hasOpener) await this.#openArchive(settings, platform);
     if (isSnapshotStateMachine(this.checkedMachine))
       checkpoints = new WatchedLeases(await opened.openCheckpoints(), platform.clock);

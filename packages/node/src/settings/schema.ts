@@ -498,6 +498,19 @@ export const SETTINGS = {
     defaultText: '2000, or a quarter of electionMinMs if that is more',
     help: 'How long a Lua script may run while this node leads, such as 3s; at most 4s. All writes wait meanwhile.',
   },
+  requireCheckedInput: {
+    flag: 'require-checked-input',
+    option: 'requireCheckedInput',
+    type: toggle,
+    help: "Refuse a client's call of a defined machine if this node cannot check it with its schema, as with some calls of clients up to release 0.5.0. By default such a call passes with a warning.",
+  },
+  clientQueryTimeoutMs: {
+    flag: 'client-query-timeout',
+    option: 'clientQueryTimeoutMs',
+    type: valueType(checks.duration(0, DAY_MS), 'ms', 'number | string'),
+    defaultText: '2000 for a defined machine, and 0 for a hand-written one',
+    help: "How long a client's query of a custom state machine may run, such as 500ms; 0 means no limit. The node does nothing else meanwhile.",
+  },
   timing: {
     fileKey: 'timing',
     option: 'timing',

@@ -12,6 +12,7 @@ import {
   MAX_ANSWER_BYTES,
 } from '@smalti/keyspace';
 import { checkedMachineOf, type NodeService, usesKeyspace } from '@smalti/node/internal';
+import { isOverLimit } from './query-limiter.ts';
 
 /**
  * The maximum size of a subscription request, which a node keeps for as long as the subscription lasts. A request names only one
@@ -37,8 +38,8 @@ const NODE_FAULTS: ReadonlySet<string> = new Set([
   'OVERLOADED',
 ]);
 
-export function isNodeFault({ code }: SmaltiError): boolean {
-  return NODE_FAULTS.has(code);
+export function isNodeFault(error: SmaltiError): boolean {
+  return NODE_FAULTS.has(error.code) && !isOverLimit(error);
 }
 
 /** Converts an error of a call. The query of a custom state machine may throw anything. */

@@ -8,6 +8,7 @@ import {
   type Timer,
   toClientSessionId,
 } from '@smalti/core';
+import { GuardedQuery } from '@smalti/core/internal';
 import { Fifo, type KvQuery, type KvResult, READ_BARRIER } from '@smalti/keyspace';
 import { checkedMachineOf, type Gateway, gatewayOf, SendWindow, usesKeyspace } from '@smalti/node/internal';
 import type { Consistency, GroupHandle } from '@smalti/raft';
@@ -17,6 +18,7 @@ import { callErrorOf, decodeCommand, decodeQuery, encodeKvResult, isNodeFault } 
 import type { ClientContext, Outbox } from './client-context.ts';
 import { type ClientRights, overloaded } from './client-rights.ts';
 import type { ClientViews } from './client-views.ts';
+import type { QueryLimiter } from './query-limiter.ts';
 
 const SECRET_BYTES = 32;
 /**
@@ -28,6 +30,9 @@ const VERSION_WAIT_MS = 2_000;
 const MAX_READS_IN_FLIGHT = 256;
 /** A client has three lanes of calls, each with its own limit. */
 const MAX_PENDING_CALLS = 3 * MAX_CALLS_PER_LANE;
+/** After a custom query has run this long, the connection's next query waits for a pause, in which the node does its other work. */
+const SLOW_QUERY_MS = 250;
+const QUERY_PAUSE_MS = 50;
 const READ_ONLY = 'the ticket grants no writes, locks or jobs';
 /** The errors of `Group.outcome` that the replicated client session table decides. They are therefore the same on every node. */
 const VERDICTS: ReadonlySet<string> = new Set([
@@ -43,6 +48,12 @@ interface Waiting {
   /** Returns false if the call has to wait. */
   readonly start: () => boolean;
   readonly write: Write | undefined;
+}
+
+/** A command that is authorized and checked, and its encoded size. */
+interface Accepted {
+  readonly command: unknown;
+  readonly bytes: number;
 }
 
 /**
@@ -63,9 +74,12 @@ export class ClientCalls {
   readonly #window: SendWindow<unknown>;
   readonly #gateway: Gateway<unknown>;
   readonly #handle: GroupHandle<unknown, unknown, unknown>;
-  readonly #ordered = new Fifo<Waiting>();
+  #ordered = new Fifo<Waiting>();
   readonly #weak = new Fifo<Waiting>();
   readonly #inFlight = { writes: 0, fills: 0, reads: 0, renewals: 0 };
+  /** The strong reads with a time limit that the handle has yet to run, in order. */
+  readonly #asked = new Set<Waiting>();
+  #pausesUntil = Number.NEGATIVE_INFINITY;
   #session: ClientSessionId | null = null;
   /** The client session that this connection has opened. No other connection may close it. */
   #opened: ClientSessionId | null = null;
@@ -94,6 +108,11 @@ export class ClientCalls {
    */
   get isFilling(): boolean {
     return this.#inFlight.fills > 0;
+  }
+
+  /** True if a query is in flight, or may be among the calls that wait. */
+  get hasQueries(): boolean {
+    return this.#inFlight.reads + this.#ordered.size + this.#weak.size > 0;
   }
 
   openSession(id: number): void {
@@ -149,23 +168,26 @@ export class ClientCalls {
       );
     const as = { session: this.#session, sequence: write.sequence };
     const arrivedAt = this.#context.clock.now();
-    let decoded: { readonly command: unknown } | undefined;
-    // A write that waits is offered many times, but decoded once.
-    const decode = (): unknown => {
-      decoded ??= { command: decodeCommand(this.#context.service, write.command) };
-      return decoded.command;
+    let accepted: Accepted | undefined;
+    // A write that waits is offered many times, but decoded and checked once. The ticket may change meanwhile.
+    const accept = (): Accepted => {
+      if (accepted === undefined) accepted = this.#accept(write);
+      else this.#rights.authorized('commands', accepted.command);
+      return accepted;
     };
     this.#add(
       this.#ordered,
-      write.command.length,
-      () => this.#submit(id, as, write, decode, arrivedAt),
+      write.command.length + (write.given?.length ?? 0),
+      () => this.#submit(id, as, write, accept, arrivedAt),
       write,
     );
   }
 
   read(id: number, read: Read): void {
     read.query = new Uint8Array(read.query);
-    this.#add(read.weak ? this.#weak : this.#ordered, read.query.length, () => this.#ask(id, read));
+    if (read.given != null) read.given = new Uint8Array(read.given);
+    this.#context.queryLimiter?.connections.add(this.#outbox);
+    this.#add(read.weak ? this.#weak : this.#ordered, bytesOf(read), () => this.#ask(id, read));
   }
 
   /** Starts a call in arrival order, once the earlier writes have settled. `start` returns false if the call has to wait. */
@@ -200,6 +222,7 @@ export class ClientCalls {
     for (let at = Math.max(0, size - this.#arrived); at < size; at++) {
       const write = this.#ordered.at(at)?.write;
       if (write !== undefined) write.command = new Uint8Array(write.command);
+      if (write?.given != null) write.given = new Uint8Array(write.given);
     }
     this.#arrived = 0;
   }
@@ -219,6 +242,7 @@ export class ClientCalls {
   /** Starts no further call. The writes in flight still settle. */
   stop(): void {
     this.#isStopped = true;
+    this.#context.queryLimiter?.connections.delete(this.#outbox);
     this.#opening?.cancel();
     this.#poll?.cancel();
     if (this.#isOpeningDelayed) this.#tenant.takeSession(-1);
@@ -246,21 +270,22 @@ export class ClientCalls {
     this.waitingBytes += bytes;
   }
 
-  #submit(id: number, as: CommandId, write: Write, decode: () => unknown, arrivedAt: number): boolean {
+  #submit(id: number, as: CommandId, write: Write, accept: () => Accepted, arrivedAt: number): boolean {
     const { clock } = this.#context;
-    const [gateway, tenant, bytes] = [this.#gateway, this.#tenant, write.command.length];
+    const [gateway, tenant] = [this.#gateway, this.#tenant];
     // Using up the write's sequence number takes a log entry, which a read-only ticket must not cause. So force the client to abandon
     // its session, which it opened with an earlier ticket.
     if (!this.#rights.mayWrite) {
       this.#outbox.fail(id, new SmaltiError('SESSION_UNKNOWN', READ_ONLY, { outcome: 'unknown' }));
       return true;
     }
-    if (this.#handle.hasRoom?.(bytes) === false || !tenant.hasRoom('callBytes')) return false;
+    if (this.#handle.hasRoom?.(write.command.length) === false || !tenant.hasRoom('callBytes')) return false;
     if (write.fill)
       return this.#fill(id, as, new SmaltiError('ABORTED', 'the client has abandoned the write'));
     let command: unknown;
+    let bytes: number;
     try {
-      command = this.#rights.authorized('commands', decode());
+      ({ command, bytes } = accept());
     } catch (error) {
       return this.#fill(id, as, callErrorOf(error));
     }
@@ -290,6 +315,14 @@ export class ClientCalls {
       { as, through: write.through, first: /* mark: write-is-first */ write.first },
     );
     return true;
+  }
+
+  #accept(write: Write): Accepted {
+    const { service, inputChecker } = this.#context;
+    const sent = this.#rights.authorized('commands', decodeCommand(service, write.command));
+    const command = inputChecker === null ? sent : inputChecker.checked('command', sent, write.given);
+    const { length } = command === sent ? write.command : checkedMachineOf(service).commands.encode(command);
+    return { command, bytes: length };
   }
 
   #failWrite(id: number, as: CommandId, error: SmaltiError): void {
@@ -360,7 +393,8 @@ export class ClientCalls {
   }
 
   #ask(id: number, read: Read): boolean {
-    const { service } = this.#context;
+    const { service, clock, inputChecker, queryLimiter } = this.#context;
+    if (queryLimiter !== null && clock.now() < this.#pausesUntil) return false;
     if (this.#outbox.isCongested || this.#inFlight.reads >= MAX_READS_IN_FLIGHT) return false;
     // A fill (the entry that replaces a refused write) does not go through the handle, so the handle cannot order a read after a fill.
     if (!read.weak && (this.isFilling || this.#handle.hasRoom?.(null) === false)) return false;
@@ -369,6 +403,7 @@ export class ClientCalls {
     let query: unknown;
     try {
       query = this.#rights.authorized('queries', decodeQuery(service, read.query));
+      if (inputChecker !== null) query = inputChecker.checked('query', query, read.given);
       if (!read.paged) this.#views.checkWork(query);
     } catch (error) {
       this.#fail(id, error);
@@ -382,12 +417,15 @@ export class ClientCalls {
     const reservedMs = !isLimited ? 0 : read.paged ? PAGED_READ_MS : this.#gateway.estimateMs(query);
     tenant.charge(reservedMs);
     this.#count('reads', 1);
+    const timed = queryLimiter && this.#withLimit(queryLimiter, id, read, query);
     this.#handle.ask(
-      runsInCallback ? READ_BARRIER : query,
+      runsInCallback ? READ_BARRIER : (timed?.query ?? query),
       (error, answer) => {
         this.#count('reads', -1);
         tenant.charge(-reservedMs);
-        if (tenant.isOverrunning)
+        if (timed?.settle() === false) return;
+        // A query with a time limit has already run, and its client would only take it to the next node.
+        if (timed === null && tenant.isOverrunning)
           this.#outbox.end(overloaded("the ticket's reads take too long: read less at once"));
         // The read may have overtaken a write that the client will resend.
         if (this.#isStopped) return;
@@ -398,6 +436,48 @@ export class ClientCalls {
       { consistency },
     );
     return true;
+  }
+
+  /** Wraps a query in its time limit. `settle` must be called when the read has ended, and returns false if the read was requeued. */
+  #withLimit(limiter: QueryLimiter, id: number, read: Read, query: unknown) {
+    const { clock } = this.#context;
+    const again: Waiting = { bytes: bytesOf(read), start: () => this.#ask(id, read), write: undefined };
+    let hasRun = false;
+    if (!read.weak) this.#asked.add(again);
+    /** Returns false if the read was requeued. */
+    const claim = (): boolean => hasRun || read.weak || this.#asked.delete(again);
+    return {
+      query: new GuardedQuery((ask) => {
+        // The callback drops this error.
+        if (this.#isStopped || !claim()) throw new SmaltiError('ABORTED', 'the query was not started');
+        hasRun = true;
+        const startedAt = clock.now();
+        try {
+          return limiter.run(query, ask);
+        } finally {
+          const now = clock.now();
+          if (now - startedAt >= SLOW_QUERY_MS) this.#pausesUntil = now + QUERY_PAUSE_MS;
+        }
+      }),
+      settle: (): boolean => {
+        const isCurrent = claim();
+        if (hasRun && clock.now() < this.#pausesUntil) this.#requeueAsked();
+        return isCurrent;
+      },
+    };
+  }
+
+  /** Takes back the reads that the handle would run without a pause, unless they must precede a write that is in flight. */
+  #requeueAsked(): void {
+    if (this.#asked.size === 0 || this.#inFlight.writes > 0) return;
+    const later = this.#ordered;
+    this.#ordered = new Fifo();
+    for (const call of this.#asked) {
+      this.#ordered.add(call);
+      this.waitingBytes += call.bytes;
+    }
+    this.#asked.clear();
+    while (later.size > 0) this.#ordered.add(later.shift() as Waiting);
   }
 
   #answer(id: number, result: unknown, { index, term }: Cursor, outcome: 'unknown' | 'none'): void {
@@ -420,6 +500,10 @@ export class ClientCalls {
     if (isNodeFault(error)) this.#outbox.end(error);
     else this.#outbox.fail(id, error);
   }
+}
+
+function bytesOf({ query, given }: Read): number {
+  return query.length + (given?.length ?? 0);
 }
 
 /** Returns the error for a request that no correct client sends. The error ends the connection. */

@@ -2,9 +2,11 @@ import {
   decodeClientFrame,
   END_OF_ENTRY,
   encodeNodeFrame,
+  FRAME_BYTES,
   failureOf,
   type Hello,
   MAX_LANE_BYTES,
+  type OutgoingFrame,
   type OutgoingReply,
   PROTOCOL_VERSION,
   type Publish,
@@ -31,6 +33,11 @@ const CONGESTED_BYTES = 1024 * 1024;
 const MAX_UNSENT_BYTES = 64 * 1024 * 1024;
 /** The size of a reply besides its payload. */
 const REPLY_BYTES = 32;
+/**
+ * While queries block the event loop, a waiting client gets a frame at this interval, because it may leave after 1.5 s of silence. Over TLS
+ * only the first frame leaves before the loop runs again, so that frame comes late enough to cover the default limit of a query.
+ */
+const KEEP_ALIVE_MS = 800;
 
 /** The memory of a request that waits, besides its payload. */
 const REQUEST_BYTES = 256;
@@ -51,7 +58,7 @@ export interface ClientPort {
   defer(work: () => void): void;
 }
 
-/** The node's side of one client connection. It does no I/O of its own, and sends at most one frame per event loop turn. */
+/** The node's side of one client connection. It does no I/O of its own, and sends its replies in one frame per event loop turn. */
 export class ClientConnection implements Outbox {
   readonly #context: ClientContext;
   readonly #port: ClientPort;
@@ -74,6 +81,11 @@ export class ClientConnection implements Outbox {
   #replyBytes = 0;
   #isDue = false;
   #isRenewing = false;
+  /** The last frame, without the parts that a keep-alive frame must not repeat. */
+  #emptyFrame: OutgoingFrame = {};
+  #sentAt = 0;
+  #receivedAt = 0;
+  #owesPong = false;
   /** The node's log position is not revealed before the client has been authenticated. */
   #isAuthenticated = false;
 
@@ -150,10 +162,11 @@ export class ClientConnection implements Outbox {
       return !this.hasEnded;
     };
     this.#inputBytes -= frame.length;
+    this.#receivedAt = this.#context.clock.now();
     this.#tenant.timed(() => decodeClientFrame(frame, serve));
     this.#calls.pump();
     // Calls can wait in two of the client's lanes (call queues), and each lane may exceed its byte limit by one call.
-    if (this.#calls.waitingBytes > 2 * (MAX_LANE_BYTES + this.#context.maxCommandBytes))
+    if (this.#calls.waitingBytes > 2 * (MAX_LANE_BYTES + this.#context.maxCommandBytes + FRAME_BYTES))
       throw protocolError(`${this.#calls.waitingBytes} bytes of calls are in flight`);
   }
 
@@ -185,6 +198,15 @@ export class ClientConnection implements Outbox {
     if (this.#isDue || this.#state === 'closed') return;
     this.#isDue = true;
     this.#port.defer(() => this.#flush(false));
+  }
+
+  keepAlive(now: number): void {
+    if (!this.#calls.hasQueries && this.#replies.length === 0) return;
+    // A client that pings has been waiting since before its query was read.
+    const waitsSince = this.#owesPong ? this.#sentAt : Math.max(this.#sentAt, this.#receivedAt);
+    if (now - waitsSince < KEEP_ALIVE_MS) return;
+    this.#sentAt = now;
+    this.#port.send(encodeNodeFrame(this.#emptyFrame), () => {});
   }
 
   end(reason: SmaltiError): void {
@@ -225,7 +247,7 @@ export class ClientConnection implements Outbox {
     else if (!this.isOpen) throw protocolError('a client must send a hello, and wait for the welcome');
     else if (request.write != null) calls.write(id, request.write);
     else if (request.read != null) calls.read(id, request.read);
-    else if (request.ping != null) this.wake();
+    else if (request.ping != null) this.#pong();
     else if (request.openSession != null) calls.openSession(id);
     else if (request.resumeSession != null) calls.resumeSession(request.resumeSession);
     else if (request.goodbye != null) calls.goodbye();
@@ -233,6 +255,11 @@ export class ClientConnection implements Outbox {
     else if (request.publish != null) this.#publish(id, request.publish);
     else if (!this.#tenant.isLimited && this.#deferred.size === 0) this.#serveLocally(request);
     else this.#defer(request);
+  }
+
+  #pong(): void {
+    this.#owesPong = true;
+    this.wake();
   }
 
   #defer(request: Request): void {
@@ -390,6 +417,9 @@ export class ClientConnection implements Outbox {
       machineVersion: status.machineVersion.inForce,
       diverged: status.checkpoints?.diverged != null,
     };
+    this.#emptyFrame = { ...frame, replies: null, caughtUp: null, time: 0 };
+    this.#sentAt = this.#context.clock.now();
+    this.#owesPong = false;
     this.#tenant.timed(() =>
       this.#port.send(encodeNodeFrame(this.#isAuthenticated ? frame : { replies }), () => {
         if (isHeldUp) this.wake();

@@ -1,8 +1,10 @@
 import type { OutgoingReply } from '@smalti/client/internal';
 import { type Clock, type Random, SmaltiError } from '@smalti/core';
-import { type Access, gatewayOf, type NodeService, TypedCalls } from '@smalti/node/internal';
+import { type Access, gatewayOf, type NodeService, TypedCalls, usesKeyspace } from '@smalti/node/internal';
 import type { Group } from '@smalti/raft';
 import type { Shares } from '../shares/shares.ts';
+import { InputChecker } from './input-checker.ts';
+import { QueryLimiter, type QueryLimiterDeps } from './query-limiter.ts';
 
 /** The parts of a node that all its client connections share. */
 export interface ClientContext {
@@ -18,12 +20,25 @@ export interface ClientContext {
   readonly random: Pick<Random, 'bytes'>;
   readonly maxCommandBytes: number;
   readonly shares: Shares;
+  /** Null for the keyspace, whose codecs check every call. */
+  readonly inputChecker: InputChecker | null;
+  /** Null if queries have no time limit. */
+  readonly queryLimiter: QueryLimiter | null;
 }
 
 /** Creates the context of a node's client endpoint. */
-export function clientContextOf(deps: Omit<ClientContext, 'renewals' | 'limitedRenewals'>): ClientContext {
+export function clientContextOf(
+  deps: Omit<ClientContext, 'renewals' | 'limitedRenewals' | 'inputChecker' | 'queryLimiter'> &
+    QueryLimiterDeps,
+): ClientContext {
   const newQueue = () => new TypedCalls(deps.group, gatewayOf<unknown>(deps.service), deps.clock);
-  return { ...deps, renewals: newQueue(), limitedRenewals: newQueue() };
+  return {
+    ...deps,
+    renewals: newQueue(),
+    limitedRenewals: newQueue(),
+    inputChecker: usesKeyspace(deps.service) ? null : new InputChecker(deps.service, deps.logger),
+    queryLimiter: QueryLimiter.of(deps),
+  };
 }
 
 /**
@@ -49,6 +64,8 @@ export interface Outbox {
   fail(id: number, error: SmaltiError): void;
   /** Schedules a frame, even without replies. */
   wake(): void;
+  /** Sends an empty frame at once if the client has waited for long. It is called while a query blocks the event loop. */
+  keepAlive(now: number): void;
   /** Ends the connection. The client resends its unanswered calls on another one. */
   end(reason: SmaltiError): void;
 }

@@ -2,13 +2,14 @@ import { randomBytes } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { FRAME_BYTES, MAX_HELLO_BYTES } from '@smalti/client/internal';
-import { onAbort } from '@smalti/core';
+import { type Logger, onAbort } from '@smalti/core';
 import { type Access, type NodeService, processHeap } from '@smalti/node/internal';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { processClock } from '../shares/process-clock.ts';
 import { largestOf, type Shares } from '../shares/shares.ts';
 import { ClientConnection } from './client-connection.ts';
 import { type ClientContext, clientContextOf, dismissalOf } from './client-context.ts';
+import { vmWatchdog } from './watchdog.ts';
 
 const HELLO_TIMEOUT_MS = 10_000;
 /** A socket is destroyed if its client has not completed the close after this time. */
@@ -53,6 +54,7 @@ export class ClientEndpoint {
     access: Access,
     shares: Shares,
     maxCommandBytes: number,
+    logger: Logger,
   ) {
     const random = { bytes: randomBytes };
     this.#context = clientContextOf({
@@ -63,6 +65,8 @@ export class ClientEndpoint {
       clock: processClock,
       random,
       maxCommandBytes,
+      logger,
+      watchdog: vmWatchdog(),
     });
     const maxPayload = maxCommandBytes + 2 * FRAME_BYTES;
     this.#server = new WebSocketServer({ noServer: true, clientTracking: false, maxPayload });

@@ -79,6 +79,8 @@ export class Digests {
         until,
         `timed out after ${timeoutMs} ms waiting for the digest at index ${index}`,
       );
+    } catch (error) {
+      throw error instanceof SmaltiError ? withTrouble(error, group) : error;
     } finally {
       sought.callers -= 1;
       this.#leave(index, sought);
@@ -97,9 +99,8 @@ export class Digests {
         return await group.at(index, () => this.#begin(index));
       } catch (error) {
         if (!(error instanceof SmaltiError)) throw error;
-        if (error.code === 'DIVERGED') throw withTrouble(error, group);
         // Another entry was applied in between, so retry at the new index.
-        if (error.code !== 'INDEX_PASSED') throw error;
+        if (error.code !== 'INDEX_PASSED') throw withTrouble(error, group);
       }
     }
   }
@@ -189,7 +190,9 @@ function within<T>(work: Promise<T>, until: number, text: string): Promise<T> {
   });
 }
 
-/** The error takes the place of the whole status, so it must carry `trouble`, which explains why a repair is waiting. */
-function withTrouble({ code, message, retryable, outcome }: SmaltiError, group: AnyGroup): SmaltiError {
+/** The error takes the place of the whole status, so it must carry `trouble`, which names a failed entry, or explains why a repair is waiting. */
+function withTrouble(error: SmaltiError, group: AnyGroup): SmaltiError {
+  const { code, message, retryable, outcome } = error;
+  if (code !== 'DIVERGED' && code !== 'MACHINE_FAILED') return error;
   return new SmaltiError(code, group.status().trouble ?? message, { retryable, outcome });
 }

@@ -104,6 +104,7 @@ export class ClientUpgrades {
       this.#access,
       this.#shares,
       this.#maxCommandBytes,
+      this.#logger,
     );
     this.#endpoint.upgrade(request, socket, head);
   }

@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { encodeClientFrame, PROTOCOL_VERSION } from '@smalti/client/internal';
+import { silentLogger } from '@smalti/core';
 import { processHeap } from '@smalti/node/internal';
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { WebSocket } from 'ws';
@@ -17,7 +18,14 @@ const KIB = 1024;
 
 async function serve() {
   const { access, group } = testEndpoint();
-  const endpoint = new ClientEndpoint(member, group, access, new Shares(processClock), 1024 * KIB);
+  const endpoint = new ClientEndpoint(
+    member,
+    group,
+    access,
+    new Shares(processClock),
+    1024 * KIB,
+    silentLogger,
+  );
   const sockets: Socket[] = [];
   const server = createServer().on('upgrade', (request, socket, head) => {
     sockets.push(socket as Socket);

@@ -60,6 +60,8 @@ export function testEndpoint(): ClientContext & { wallMs: number } {
     maxCommandBytes: MAX_COMMAND_BYTES,
     limitedRenewals: member.calls,
     shares: new Shares(nodeClock),
+    inputChecker: null,
+    queryLimiter: null,
   } as unknown as ClientContext & { wallMs: number };
   return endpoint;
 }

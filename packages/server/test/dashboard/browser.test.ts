@@ -89,7 +89,7 @@ describe('the dashboard’s summary of a cluster', () => {
       viewOf([leader, member('n2')], { rehearsal: rehearsalOf('runs', 'paused') }),
     ],
     [
-      'The state of n2 diverged from the majority',
+      'The state of n2 diverged from other replicas',
       viewOf([
         leader,
         member('n2', { checkpoints: { newest: null, kept: 0, cutting: null, hasDiverged: true } }),

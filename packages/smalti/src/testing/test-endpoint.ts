@@ -91,7 +91,7 @@ export class TestEndpoint implements ProtocolServer {
 
   /** Returns the reason instead if the node serves no clients. */
   #serving(): ClientContext | Error {
-    const { service, access, settings } = this.#deps;
+    const { service, access, settings, logger } = this.#deps;
     if (this.#isDraining)
       return this.#context ? dismissalOf(this.#context) : new Error('the node is stopping');
     if (service.group === null) return new Error('the node is starting');
@@ -107,6 +107,7 @@ export class TestEndpoint implements ProtocolServer {
         shares: new Shares(clock, { maxConnections: maxHttpConnections, ticketSharePercent }),
         clock,
         random,
+        logger,
       });
       onAbort([this.#context.renewals.ended], () => void this.close());
     }

@@ -156,6 +156,7 @@ export class Rig {
       random,
       shares,
       maxCommandBytes: 2 ** 20,
+      logger: silentLogger,
     });
     this.#countResources(member);
     return context;

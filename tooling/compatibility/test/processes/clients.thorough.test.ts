@@ -1,10 +1,20 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { freePort, until } from '@smalti/integration-tests/processes';
+import type { InputSchema } from '@smalti/machine';
+import * as today from 'smalti';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { LIBRARY_0_3, LIBRARY_0_4, LIBRARY_0_5, LibraryProcess } from '../../src/library-process.ts';
-import { hasClient, hasVersion5, hasVersion6, RELEASES } from '../../src/released.ts';
+import {
+  findRelease,
+  hasClient,
+  hasVersion5,
+  hasVersion6,
+  RELEASES,
+  releasedPackage,
+} from '../../src/released.ts';
 
 const PASSWORD = 'password-of-the-clients';
 const TICKET_KEY = 't'.repeat(32);
@@ -102,3 +112,26 @@ it.each([
   await using program = new LibraryProcess<{ simulate(): void }>({ path });
   await expect(program.call('simulate')).resolves.toBeUndefined();
 });
+
+it.each(['client', 'node'])(
+  'a schema transforms an input once if the %s is of release 0.5.0',
+  async (old) => {
+    const entry = join(releasedPackage(findRelease('0.5.0'), scratch), 'dist', 'index.js');
+    const released: typeof today = await import(pathToFileURL(entry).href);
+    const [ofClient, ofNode] = old === 'client' ? [released, today] : [today, released];
+    const schema: InputSchema<number> = {
+      '~standard': { version: 1, validate: (value) => ({ value: Number(value) * 100 }) },
+    };
+    const cents = { schema, run: (_: unknown, amount: number) => amount };
+    const declaration = { name: 'till', state: {}, commands: { cents }, queries: { cents } };
+    await using node = await ofNode.openSmalti({
+      machine: ofNode.defineMachine(declaration),
+      http: '127.0.0.1:0',
+      logger: { error() {} },
+    });
+    await using client = await ofClient.connectSmalti(`ws://${node.servers.http}`, {
+      machine: ofClient.defineMachine(declaration),
+    });
+    expect([await client.commands.cents(5), await client.queries.cents(5)]).toEqual([500, 500]);
+  },
+);

@@ -56,6 +56,10 @@ export interface MemberOptions extends ServerOptions {
   readonly archiveDays?: number;
   /** How long a Lua script may run while this node leads, such as 3s; at most 4s. All writes wait meanwhile. Default: 2000, or a quarter of electionMinMs if that is more. */
   readonly scriptTimeLimitMs?: number | string;
+  /** Refuse a client's call of a defined machine if this node cannot check it with its schema, as with some calls of clients up to release 0.5.0. By default such a call passes with a warning. */
+  readonly requireCheckedInput?: boolean;
+  /** How long a client's query of a custom state machine may run, such as 500ms; 0 means no limit. The node does nothing else meanwhile. Default: 2000 for a defined machine, and 0 for a hand-written one. */
+  readonly clientQueryTimeoutMs?: number | string;
   /** The heartbeat interval and the election timeouts. */
   readonly timing?: Section<'timing'>;
   /** Limits on commands, buffers and connections. */

@@ -77,7 +77,7 @@ export function summaryOf(view: ClusterView): Summary {
     .filter((each) => each.report?.checkpoints?.hasDiverged)
     .map((each) => each.id);
   if (diverged.length > 0)
-    return { isWell: false, title: `The state of ${list(diverged)} diverged from the majority`, more };
+    return { isWell: false, title: `The state of ${list(diverged)} diverged from other replicas`, more };
   // A leader whose backups fail reports that as its trouble, but another node's trouble may be more urgent.
   const degraded = view.members
     .filter(({ report }) => report?.trouble != null && !report.trouble.startsWith('backups fail:'))
