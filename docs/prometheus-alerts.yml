@@ -154,7 +154,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: >-
-            The node's state diverged from the majority's, and the majority may have lost a write. `smalti status` names the saved state.
+            The node's state diverged from other replicas, and a write may be lost. `smalti status` names the saved state or the disputed checkpoint.
       - alert: SmaltiNoCheckpoint
         expr: >-
           smalti_checkpoint_distance > 3000000
