@@ -39,6 +39,8 @@ export class Forwarding {
   readonly #maxBytes: number;
   readonly #sent = new Map<number, Forward>();
   #forwards = 0;
+  /** The batch number that was skipped after the last refusal. */
+  #skipped = 0;
   /** True after a refusal. Nothing is sent until {@link release}. */
   #held = false;
   /** The maximum number of forwarded batches in flight. */
@@ -100,7 +102,9 @@ export class Forwarding {
       this.#dropRejected(forward, cause);
       return;
     }
-    this.#atOnce = 2 * this.#atOnce < SLOW_START.forwards ? 2 * this.#atOnce : Number.POSITIVE_INFINITY;
+    // Nothing is resent while a batch from before the refusal is unanswered. The leader may yet refuse that batch, and accept the new one.
+    if (id > this.#skipped)
+      this.#atOnce = 2 * this.#atOnce < SLOW_START.forwards ? 2 * this.#atOnce : Number.POSITIVE_INFINITY;
     // Replies may be coalesced, so accepting this batch implies that the earlier batches were accepted too.
     for (const [earlier, { requests }] of this.#sent) {
       if (earlier > id) continue;
@@ -120,6 +124,7 @@ export class Forwarding {
     }
     this.#commands.back(back);
     this.#forwards += 1;
+    this.#skipped = this.#forwards;
     this.#held = true;
     this.#atOnce = 1;
     this.#retry.later();

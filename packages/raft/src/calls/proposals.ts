@@ -78,6 +78,8 @@ export class Proposals {
   #foreign: Foreign[] = [];
   #foreignBytes = 0;
   #accepted = 0;
+  /** The term of the last accepted batch. */
+  #acceptedIn: Term | null = null;
   /** The last refused forwarded batch of each sender. */
   readonly #refused = new Map<MemberKey, { readonly term: Term; readonly id: number }>();
 
@@ -115,6 +117,7 @@ export class Proposals {
       return;
     }
     this.#refused.delete(from);
+    this.#acceptedIn = term;
     let bytes = 0;
     for (const envelope of envelopes) bytes += envelope.length + OVERHEAD_BYTES;
     const unprepared = envelopes.some((envelope) => this.#slow?.rounds.wants(envelope));
@@ -143,11 +146,14 @@ export class Proposals {
     for (const foreign of this.#foreign) if (foreign.from === peer) foreign.from = null;
   }
 
-  /** Refuses the queued forwarded commands after a change of leader or term. */
+  /** Refuses the queued forwarded commands after a change of leader or term, or the install of a checkpoint. */
   leaderLost(): void {
     const queued = this.#foreign.splice(0);
     this.#foreignBytes = 0;
     for (const item of queued) this.#abandon(item);
+    const { leads, term } = this.#context.consensus;
+    // The followers of a node that still leads rely on its replies, and on the refusal of their later batches.
+    if (leads && term === this.#acceptedIn) return;
     this.#refused.clear();
     this.#replies.forgetAll();
   }
@@ -316,7 +322,8 @@ export class Proposals {
     this.#context.note('warn', `refuses what ${item.sender} has forwarded: ${reason}`);
     this.#refuse(item, { rejected: refusal.position, reason });
     // The sender resends its later batches too, so none of them may stay in the queue.
-    const follows = ({ sender, from }: Foreign): boolean => sender === item.sender && from === item.from;
+    const follows = ({ sender, from }: Foreign): boolean =>
+      /* mark: later-forwards */ sender === item.sender && from === item.from;
     for (const later of this.#foreign.filter(follows)) {
       this.#foreignBytes -= later.bytes;
       this.#refuse(later);

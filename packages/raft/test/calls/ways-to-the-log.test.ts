@@ -14,7 +14,7 @@ import {
 } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
 import type { GroupMessage } from '@smalti/wire';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { limitsOf, MAX_BATCH_BYTES } from '../../src/api/defaults.ts';
 import type { Limits } from '../../src/api/options.ts';
 import { Admission } from '../../src/calls/admission.ts';
@@ -580,6 +580,39 @@ describe('a forwarded command that the leader cannot decode', () => {
     goOn(3);
     expect(log).toEqual([2, 3, 4]);
   });
+
+  it('does not double a later batch that was refused before it', () => {
+    const { send, arrive, answer, forwarding, proposals, backlog, goOn, log } = strictLeader();
+    for (const value of [1, BAD, 3]) send(value, true);
+    arrive();
+    arrive();
+    arrive(0);
+    vi.spyOn(backlog, 'room', 'get').mockReturnValueOnce({ entries: 1, bytes: 1_000 });
+    proposals.turn(false);
+    answer();
+    forwarding.release();
+    forwarding.turn();
+    proposals.turn(false);
+    arrive();
+    goOn(4);
+    expect(log).toEqual([1, 3]);
+  });
+
+  it.each([false, true])(
+    'is not overtaken if the leader installs a checkpoint (reply delayed: %s)',
+    (full) => {
+      const { send, arrive, proposals, lane, goOn, log } = strictLeader();
+      for (const value of [1, BAD, 3]) send(value, true);
+      lane.full = full;
+      arrive();
+      arrive();
+      proposals.leaderLost();
+      lane.full = false;
+      arrive();
+      goOn(6);
+      expect(log).toEqual([1, 3]);
+    },
+  );
 
   it('is not logged after its sender has disconnected', () => {
     const { send, arrive, proposals, log } = strictLeader();
