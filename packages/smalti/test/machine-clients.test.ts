@@ -9,7 +9,7 @@ import type { InputSchema, MachineQuery } from '@smalti/machine';
 import { type MemberOptions, openMember } from '@smalti/node';
 import { Access } from '@smalti/node/internal';
 import { nodeClock, nodeRandom } from '@smalti/platform-node';
-import { ClientConnection, clientContextOf, Shares } from '@smalti/server/internal';
+import { ClientConnection, type ClientContext, clientContextOf, Shares } from '@smalti/server/internal';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import {
   connectSmalti,
@@ -174,6 +174,8 @@ describe("the time limit of a client's query", () => {
     read: { query: machine.codecs.queries.encode(query), weak },
   });
   const work = (ms: number, weak = false) => readOf(machine.query('work', ms), weak);
+  const command = machine.codecs.commands.encode(machine.command('add', undefined));
+  const add = (sequence: number) => ({ write: { sequence, first: true, command } });
 
   /** Connects a ticket holder without a socket. Only handlers and timers advance the endpoint's clock. */
   async function connectOnFakeClock(options: Pick<MemberOptions, 'clientQueryTimeoutMs'> = {}) {
@@ -195,7 +197,12 @@ describe("the time limit of a client's query", () => {
       validate: async () => ({ subject: 'ada', expiresAt: 1e9, grants: { commands: true, queries: true } }),
     };
     const shares = new Shares(clock);
+    const watchdog = vi.fn((_: number, work: () => void) => {
+      work();
+      return true;
+    });
     const context = clientContextOf({
+      watchdog,
       service,
       group: service.group,
       access,
@@ -205,6 +212,11 @@ describe("the time limit of a client's query", () => {
       logger: silentLogger,
       maxCommandBytes: 4_096,
     });
+    onTestFinished(() => service.close());
+    return { ...(await connectTo(context)), context, watchdog, group: context.group };
+  }
+
+  async function connectTo(context: ClientContext) {
     const frames: { at: number; replies: readonly Reply[] }[] = [];
     const connection = new ClientConnection(context, {
       remoteAddress: '127.0.0.1',
@@ -213,10 +225,7 @@ describe("the time limit of a client's query", () => {
       close() {},
       defer: (work) => void setImmediate(work),
     });
-    onTestFinished(() => {
-      connection.closed();
-      return service.close();
-    });
+    onTestFinished(() => connection.closed());
     async function exchange(...requests: OutgoingRequest[]): Promise<Reply[]> {
       frames.length = 0;
       connection.receive(encodeClientFrame(requests.map((each, at) => ({ id: at + 1, ...each }))));
@@ -235,7 +244,7 @@ describe("the time limit of a client's query", () => {
         ({ failure, answer }) =>
           failure?.code ?? machine.codecs.results.decode(answer?.results[0] as Uint8Array),
       );
-    return { call, frames, group: context.group };
+    return { call, frames, connection };
   }
 
   it.each([false, true])(
@@ -257,10 +266,38 @@ describe("the time limit of a client's query", () => {
 
   it('does not let a query see a later write', async () => {
     const { call } = await connectOnFakeClock();
-    const command = machine.codecs.commands.encode(machine.command('add', undefined));
-    expect(
-      await call(work(3_000), work(0), { write: { sequence: 1, first: true, command } }, work(0)),
-    ).toEqual(['TIMEOUT', 0, 1, 1]);
+    expect(await call(work(3_000), work(0), add(1), work(0))).toEqual(['TIMEOUT', 0, 1, 1]);
+  });
+
+  it.each([false, true])('needs one watchdog for the queries of all connections (weak: %s)', async (weak) => {
+    const { call, context, watchdog } = await connectOnFakeClock();
+    const other = await connectTo(context);
+    const reads = [work(0, weak), work(0, weak)];
+    expect((await Promise.all([call(...reads), other.call(...reads)])).flat()).toEqual([0, 0, 0, 0]);
+    expect(watchdog).toHaveBeenCalledOnce();
+  });
+
+  it('needs one watchdog for the queries between two writes', async () => {
+    const { call, watchdog } = await connectOnFakeClock();
+    expect(await call(add(1), work(0), work(0), add(2), work(0), work(0), add(3))).toEqual([
+      1, 1, 1, 2, 2, 2, 3,
+    ]);
+    expect(watchdog).toHaveBeenCalledTimes(2);
+  });
+
+  it('holds a write that arrives during a pause, until the earlier queries have run', async () => {
+    const { connection, frames, watchdog } = await connectOnFakeClock();
+    frames.length = 0;
+    watchdog.mockImplementationOnce((_, run) => {
+      queueMicrotask(() => connection.receive(encodeClientFrame([{ id: 9, ...add(1) }])));
+      run();
+      return true;
+    });
+    const ids = [1, 2, 3, 4, 5, 6, 7, 8];
+    connection.receive(encodeClientFrame(ids.map((id) => ({ id, ...work(300) }))));
+    const answered = () => frames.flatMap(({ replies }) => replies.map(({ id }) => id));
+    await vi.waitFor(() => expect(answered()).toHaveLength(9), { timeout: 10_000 });
+    expect(answered()).toEqual([...ids, 9]);
   });
 
   it('holds for a handler that catches the error, but not for a member', async () => {

@@ -18,7 +18,8 @@ import { callErrorOf, decodeCommand, decodeQuery, encodeKvResult, isNodeFault } 
 import type { ClientContext, Outbox } from './client-context.ts';
 import { type ClientRights, overloaded } from './client-rights.ts';
 import type { ClientViews } from './client-views.ts';
-import type { QueryLimiter } from './query-limiter.ts';
+import { LimitedQueries } from './limited-queries.ts';
+import type { QueryOutcome } from './query-limiter.ts';
 
 const SECRET_BYTES = 32;
 /**
@@ -30,9 +31,8 @@ const VERSION_WAIT_MS = 2_000;
 const MAX_READS_IN_FLIGHT = 256;
 /** A client has three lanes of calls, each with its own limit. */
 const MAX_PENDING_CALLS = 3 * MAX_CALLS_PER_LANE;
-/** After a custom query has run this long, the connection's next query waits for a pause, in which the node does its other work. */
-const SLOW_QUERY_MS = 250;
-const QUERY_PAUSE_MS = 50;
+/** The query of a read barrier on a custom machine. */
+const NO_QUERY = new GuardedQuery(() => null);
 const READ_ONLY = 'the ticket grants no writes, locks or jobs';
 /** The errors of `Group.outcome` that the replicated client session table decides. They are therefore the same on every node. */
 const VERDICTS: ReadonlySet<string> = new Set([
@@ -74,12 +74,11 @@ export class ClientCalls {
   readonly #window: SendWindow<unknown>;
   readonly #gateway: Gateway<unknown>;
   readonly #handle: GroupHandle<unknown, unknown, unknown>;
-  #ordered = new Fifo<Waiting>();
+  readonly #ordered = new Fifo<Waiting>();
   readonly #weak = new Fifo<Waiting>();
   readonly #inFlight = { writes: 0, fills: 0, reads: 0, renewals: 0 };
-  /** The strong reads with a time limit that the handle has yet to run, in order. */
-  readonly #asked = new Set<Waiting>();
-  #pausesUntil = Number.NEGATIVE_INFINITY;
+  /** Null if queries have no time limit. */
+  readonly #limited: LimitedQueries | null;
   #session: ClientSessionId | null = null;
   /** The client session that this connection has opened. No other connection may close it. */
   #opened: ClientSessionId | null = null;
@@ -100,6 +99,8 @@ export class ClientCalls {
     this.#handle = context.group.handle();
     this.#window = new SendWindow(this.#gateway, this.#handle, context.clock);
     this.#tenant = rights.tenant;
+    const { queryLimiter, clock } = context;
+    this.#limited = queryLimiter && new LimitedQueries(queryLimiter, outbox, this.#tenant, clock);
   }
 
   /**
@@ -208,10 +209,12 @@ export class ClientCalls {
       }
     }
     this.#copyWaiting();
-    if (this.#isStopped || this.#ordered.size + this.#weak.size === 0) return;
+    if (this.#isStopped || (this.#ordered.size + this.#weak.size === 0 && !this.#limited?.mayLackTime))
+      return;
     // The group's capacity and the active machine version change without notice.
     this.#poll ??= this.#tenant.whenReady(() => {
       this.#poll = null;
+      this.#limited?.runCharged();
       this.pump();
     });
   }
@@ -243,6 +246,7 @@ export class ClientCalls {
   stop(): void {
     this.#isStopped = true;
     this.#context.queryLimiter?.connections.delete(this.#outbox);
+    this.#limited?.stop();
     this.#opening?.cancel();
     this.#poll?.cancel();
     if (this.#isOpeningDelayed) this.#tenant.takeSession(-1);
@@ -280,6 +284,7 @@ export class ClientCalls {
       return true;
     }
     if (this.#handle.hasRoom?.(write.command.length) === false || !tenant.hasRoom('callBytes')) return false;
+    if (this.#limited?.holdWrites) return false;
     if (write.fill)
       return this.#fill(id, as, new SmaltiError('ABORTED', 'the client has abandoned the write'));
     let command: unknown;
@@ -301,6 +306,7 @@ export class ClientCalls {
     if (verdict.refused !== null) return this.#fill(id, as, gateway.errorOf(verdict));
     if (isLimited) tenant.charge(gateway.estimateMs(command));
     this.#count('writes', 1, bytes);
+    this.#limited?.writeFollows();
     this.#handle.submit(
       verdict.command,
       (error, executed) => {
@@ -393,8 +399,7 @@ export class ClientCalls {
   }
 
   #ask(id: number, read: Read): boolean {
-    const { service, clock, inputChecker, queryLimiter } = this.#context;
-    if (queryLimiter !== null && clock.now() < this.#pausesUntil) return false;
+    const { service, inputChecker } = this.#context;
     if (this.#outbox.isCongested || this.#inFlight.reads >= MAX_READS_IN_FLIGHT) return false;
     // A fill (the entry that replaces a refused write) does not go through the handle, so the handle cannot order a read after a fill.
     if (!read.weak && (this.isFilling || this.#handle.hasRoom?.(null) === false)) return false;
@@ -417,15 +422,17 @@ export class ClientCalls {
     const reservedMs = !isLimited ? 0 : read.paged ? PAGED_READ_MS : this.#gateway.estimateMs(query);
     tenant.charge(reservedMs);
     this.#count('reads', 1);
-    const timed = queryLimiter && this.#withLimit(queryLimiter, id, read, query);
+    if (this.#limited !== null) {
+      const passed = this.#limited.add(query, read, (outcome) => this.#endLimited(id, reservedMs, outcome));
+      this.#handle.ask(NO_QUERY, passed, { consistency });
+      return true;
+    }
     this.#handle.ask(
-      runsInCallback ? READ_BARRIER : (timed?.query ?? query),
+      runsInCallback ? READ_BARRIER : query,
       (error, answer) => {
         this.#count('reads', -1);
         tenant.charge(-reservedMs);
-        if (timed?.settle() === false) return;
-        // A query with a time limit has already run, and its client would only take it to the next node.
-        if (timed === null && tenant.isOverrunning)
+        if (tenant.isOverrunning)
           this.#outbox.end(overloaded("the ticket's reads take too long: read less at once"));
         // The read may have overtaken a write that the client will resend.
         if (this.#isStopped) return;
@@ -438,46 +445,13 @@ export class ClientCalls {
     return true;
   }
 
-  /** Wraps a query in its time limit. `settle` must be called when the read has ended, and returns false if the read was requeued. */
-  #withLimit(limiter: QueryLimiter, id: number, read: Read, query: unknown) {
-    const { clock } = this.#context;
-    const again: Waiting = { bytes: bytesOf(read), start: () => this.#ask(id, read), write: undefined };
-    let hasRun = false;
-    if (!read.weak) this.#asked.add(again);
-    /** Returns false if the read was requeued. */
-    const claim = (): boolean => hasRun || read.weak || this.#asked.delete(again);
-    return {
-      query: new GuardedQuery((ask) => {
-        // The callback drops this error.
-        if (this.#isStopped || !claim()) throw new SmaltiError('ABORTED', 'the query was not started');
-        hasRun = true;
-        const startedAt = clock.now();
-        try {
-          return limiter.run(query, ask);
-        } finally {
-          const now = clock.now();
-          if (now - startedAt >= SLOW_QUERY_MS) this.#pausesUntil = now + QUERY_PAUSE_MS;
-        }
-      }),
-      settle: (): boolean => {
-        const isCurrent = claim();
-        if (hasRun && clock.now() < this.#pausesUntil) this.#requeueAsked();
-        return isCurrent;
-      },
-    };
-  }
-
-  /** Takes back the reads that the handle would run without a pause, unless they must precede a write that is in flight. */
-  #requeueAsked(): void {
-    if (this.#asked.size === 0 || this.#inFlight.writes > 0) return;
-    const later = this.#ordered;
-    this.#ordered = new Fifo();
-    for (const call of this.#asked) {
-      this.#ordered.add(call);
-      this.waitingBytes += call.bytes;
-    }
-    this.#asked.clear();
-    while (later.size > 0) this.#ordered.add(later.shift() as Waiting);
+  /** A ticket that overruns its time keeps its connection here, because the client would only take its queries to the next node. */
+  #endLimited(id: number, reservedMs: number, outcome: QueryOutcome): void {
+    this.#count('reads', -1);
+    this.#tenant.charge(-reservedMs);
+    if (this.#isStopped) return;
+    if ('error' in outcome) this.#fail(id, outcome.error);
+    else this.#outbox.send({ id, answer: { results: [outcome.bytes], ...outcome.at } }, outcome.bytes.length);
   }
 
   #answer(id: number, result: unknown, { index, term }: Cursor, outcome: 'unknown' | 'none'): void {

@@ -386,6 +386,7 @@ export class ClientConnection implements Outbox {
   #flush(isContinued: boolean): void {
     const { service, group } = this.#context;
     this.#rights.checkExpiry();
+    this.#context.queryLimiter?.runDue();
     this.#isDue = false;
     if (this.#state === 'closed') return;
     this.#calls.pump();

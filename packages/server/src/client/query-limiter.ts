@@ -1,17 +1,50 @@
-import { type AnyCheckedMachine, type Clock, type Logger, SmaltiError } from '@smalti/core';
-import { BEFORE_READ, type DefinedCall, diagnosticsOf, inputCheckOf } from '@smalti/core/internal';
+import { type AnyCheckedMachine, type Clock, type Cursor, type Logger, SmaltiError } from '@smalti/core';
+import {
+  BEFORE_READ,
+  type DefinedCall,
+  diagnosticsOf,
+  GuardedQuery,
+  inputCheckOf,
+} from '@smalti/core/internal';
 import { checkedMachineOf, type NodeService, settingOf, usesKeyspace } from '@smalti/node/internal';
+import type { Group } from '@smalti/raft';
 import type { Watchdog } from './watchdog.ts';
 
 /** Clients up to release 0.5.0 wait about this long for a silent node, so the default ends no query that they could rely on. */
 const DEFAULT_QUERY_LIMIT_MS = 2_000;
 /** The watchdog fires this long after the limit, so that a query that reads a map ends with an ordinary exception. */
 const WATCHDOG_GRACE_MS = 100;
+/** Queries that start within this time form a round, which shares one use of the watchdog. */
+const ROUND_MS = 10;
 /** The connections may send a keep-alive frame each time that queries have run for this long. */
 const KEEP_ALIVE_POLL_MS = 50;
 const REASON = 'query-limit';
 
+/** The encoded result of a query and the position of the state that it read, or its error. */
+export type QueryOutcome = { readonly bytes: Uint8Array; readonly at: Cursor } | { readonly error: unknown };
+
+/** A query whose read barrier has passed. */
+export interface DueQuery {
+  readonly query: unknown;
+  /** The log index of the barrier. */
+  readonly index: number;
+  /** Returns false while the query should leave the node to other work. */
+  mayRun(): boolean;
+  /** Receives the outcome and the running time, once. */
+  settle(outcome: QueryOutcome, ms: number): void;
+}
+
+/** The progress of a query that has started. Its outcome stays null if it runs out of time. */
+interface Attempt {
+  readonly due: DueQuery;
+  outcome: QueryOutcome | null;
+  ms: number;
+}
+
+type Ask = (query: unknown) => unknown;
+
 export interface QueryLimiterDeps {
+  readonly group: Pick<Group<unknown, unknown, unknown>, 'query' | 'status'>;
   readonly service: NodeService;
   readonly clock: Pick<Clock, 'now'>;
   readonly logger: Logger;
@@ -36,6 +69,7 @@ export class QueryLimiter {
   readonly #limitMs: number;
   readonly #isDefined: boolean;
   readonly #watchdog: Watchdog | undefined;
+  readonly #due = new Set<DueQuery>();
   readonly #warned = new Set<string>();
   /** How long queries have run since the connections were last polled. */
   #unpolledMs = 0;
@@ -58,41 +92,114 @@ export class QueryLimiter {
     this.#watchdog = mayTerminate ? deps.watchdog : undefined;
   }
 
-  /** Returns the result of `ask`. @throws SmaltiError `TIMEOUT`, even if the handler has caught it, or what `ask` throws. */
-  run(query: unknown, ask: (query: unknown) => unknown): unknown {
+  add(due: DueQuery): void {
+    this.#due.add(due);
+  }
+
+  /** Runs due queries, by default those of all connections, except those that have to wait. */
+  runDue(queries: ReadonlySet<DueQuery> = this.#due): void {
+    if (queries.size > 0) this.#run([...queries], (due) => due.mayRun());
+  }
+
+  /** Runs these due queries without a pause. */
+  runNow(queries: readonly DueQuery[]): void {
+    this.#run(queries, () => true);
+  }
+
+  /** Fails those of the queries that are still due. */
+  fail(queries: readonly DueQuery[], error: unknown): void {
+    for (const due of queries) if (this.#due.delete(due)) due.settle({ error }, 0);
+  }
+
+  #run(queries: readonly DueQuery[], mayRun: (due: DueQuery) => boolean): void {
+    let rest = queries.filter(mayRun);
+    if (rest.length === 0) return;
+    const rounds = new GuardedQuery((ask) => {
+      while (rest.length > 0) {
+        this.#runRound(rest, ask);
+        rest = rest.filter((due) => this.#due.has(due) && mayRun(due));
+      }
+      return null;
+    });
+    // A weak read runs at once, unless the node has stopped answering since the barriers.
+    this.#deps.group.query(rounds, 'weak').catch((error: unknown) => this.fail(rest, error));
+  }
+
+  /** Runs the first queries. They are settled outside the watchdog, whose termination would leave a connection half updated. */
+  #runRound(queries: readonly DueQuery[], ask: Ask): void {
+    const { clock, group } = this.#deps;
+    const at = group.status().applied;
+    const attempts: Attempt[] = [];
+    const endsAt = clock.now() + ROUND_MS;
+    const work = (): void => {
+      for (const due of queries) {
+        const attempt: Attempt = { due, outcome: null, ms: this.#limitMs };
+        attempts.push(attempt);
+        const startedAt = clock.now();
+        attempt.outcome = this.#outcomeOf(due, ask, at, startedAt);
+        attempt.ms = clock.now() - startedAt;
+        if (startedAt + attempt.ms >= endsAt) return;
+      }
+    };
+    if (this.#watchdog === undefined) work();
+    else if (!this.#watchdog(ROUND_MS + this.#limitMs + WATCHDOG_GRACE_MS, work)) {
+      this.#machine.views?.clearCache();
+      this.#unpolledMs += this.#limitMs;
+    }
+    this.#pollConnections(clock.now());
+    // A handler may have caught the error of a damaged chunk.
+    this.#machine.checkReads();
+    for (const { due, outcome, ms } of attempts)
+      if (this.#due.delete(due)) due.settle(outcome ?? { error: this.#warnOf(due.query) }, ms);
+  }
+
+  /** Returns null if the query has run out of time, even if its handler has caught that error. */
+  #outcomeOf({ query, index }: DueQuery, ask: Ask, at: Cursor, startedAt: number): QueryOutcome | null {
+    if (at.index < index) {
+      const text = `a repair has taken this node's state back to entry ${at.index}: try another node`;
+      return { error: new SmaltiError('OFFLINE', text, { retryable: true }) };
+    }
     const { clock } = this.#deps;
-    let countedTo = clock.now();
-    const deadline = countedTo + this.#limitMs;
+    let countedTo = startedAt;
     let hasExpired = false;
     const beforeRead = (): void => {
       const now = clock.now();
-      hasExpired ||= now > deadline;
+      hasExpired ||= now > startedAt + this.#limitMs;
       if (hasExpired) throw this.#errorOf(query);
-      this.#ran(countedTo, now);
+      this.#unpolledMs += now - countedTo;
       countedTo = now;
+      this.#pollConnections(now);
     };
-    const work = () =>
-      ask(this.#isDefined ? { ...(query as DefinedCall), [BEFORE_READ]: beforeRead } : query);
     try {
-      const ended =
-        this.#watchdog === undefined
-          ? { value: work() }
-          : this.#watchdog(this.#limitMs + WATCHDOG_GRACE_MS, work);
-      if (ended === null) this.#machine.views?.clearCache();
-      else if (!hasExpired) return ended.value;
+      const result = ask(this.#isDefined ? { ...(query as DefinedCall), [BEFORE_READ]: beforeRead } : query);
+      return hasExpired ? null : { bytes: this.#encode(result), at };
     } catch (error) {
-      if (!hasExpired) throw error;
+      return hasExpired ? null : { error };
     } finally {
-      this.#ran(countedTo, clock.now());
+      this.#unpolledMs += clock.now() - countedTo;
     }
+  }
+
+  /** Returns a copy, because the next query may reuse the result or its bytes. */
+  #encode(result: unknown): Uint8Array {
+    try {
+      return new Uint8Array(this.#machine.results.encode(result));
+    } catch (error) {
+      const why = error instanceof Error ? error.message : String(error);
+      throw new SmaltiError('ENCODING', `the result codec rejected the query result: ${why}`, {
+        outcome: 'none',
+      });
+    }
+  }
+
+  #warnOf(query: unknown): SmaltiError {
     const error = this.#errorOf(query);
     if (!this.#warned.has(error.message)) this.#deps.logger.warn(error.message);
     this.#warned.add(error.message);
-    throw error;
+    return error;
   }
 
-  #ran(since: number, now: number): void {
-    this.#unpolledMs += now - since;
+  #pollConnections(now: number): void {
     if (this.#unpolledMs < KEEP_ALIVE_POLL_MS) return;
     this.#unpolledMs = 0;
     for (const connection of this.connections) connection.keepAlive(now);

@@ -153,10 +153,15 @@ export class Tenant implements Evictable {
       return work();
     } finally {
       this.#isTimed = false;
-      const ms = clock.now() - startedAt;
-      this.charge(ms);
-      this.#shares.spent(ms);
+      this.spend(clock.now() - startedAt);
     }
+  }
+
+  /** Charges time that was measured. */
+  spend(ms: number): void {
+    if (this.#account === null) return;
+    this.charge(ms);
+    this.#shares.spent(ms);
   }
 
   /** Calls `wake` once, a few milliseconds from now or when the subject has time again. */

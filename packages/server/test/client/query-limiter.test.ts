@@ -1,30 +1,82 @@
 import { silentLogger } from '@smalti/core';
-import { DIAGNOSTICS, INPUT_CHECK } from '@smalti/core/internal';
+import { DIAGNOSTICS, type GuardedQuery, INPUT_CHECK } from '@smalti/core/internal';
 import { expect, it, vi } from 'vitest';
-import { QueryLimiter } from '../../src/client/query-limiter.ts';
+import { QueryLimiter, type QueryOutcome } from '../../src/client/query-limiter.ts';
 import { vmWatchdog } from '../../src/client/watchdog.ts';
 
 const HAND_WRITTEN = { signature: 'custom/1', queries: {} };
 const WRAPPER = { ...HAND_WRITTEN, queries: { [INPUT_CHECK]() {} } };
 const DEFINED = { ...WRAPPER, [DIAGNOSTICS]: {} };
 
-/** Returns the limiter of a node with default settings, whose watchdog terminates every query. */
-function limiterOf(machine: object, clearCache = () => {}) {
-  const service = { machine, checkedMachine: { inner: machine, views: { clearCache } } } as never;
-  return QueryLimiter.of({ service, clock: { now: () => 0 }, logger: silentLogger, watchdog: () => null });
+const AT = { index: 5, term: 1 };
+const answer = (byte: number) => ({ bytes: Uint8Array.of(byte), at: AT });
+
+/** Sets up a node with default settings. Its machine answers with the length of the query's name, always in the same buffer. */
+function nodeOf(machine: object) {
+  const buffer = new Uint8Array(1);
+  const checkedMachine = {
+    inner: machine,
+    views: { clearCache: vi.fn() },
+    checkReads: vi.fn(),
+    results: { encode: (length: number) => buffer.fill(length) },
+  };
+  function ask(query: unknown): number {
+    const { name } = query as { name: string };
+    while (name === 'spin');
+    return name.length;
+  }
+  const watchdog = vi.fn(vmWatchdog());
+  const limiter = QueryLimiter.of({
+    service: { machine, checkedMachine } as never,
+    group: { query: async (query: GuardedQuery) => query.run(ask), status: () => ({ applied: AT }) } as never,
+    clock: { now: () => 0 },
+    logger: silentLogger,
+    watchdog,
+  });
+  function run(names: string[], index = AT.index) {
+    const outcomes = names.map(
+      (name) =>
+        new Promise<QueryOutcome>((settle) =>
+          limiter?.add({ query: { name }, index, mayRun: () => true, settle }),
+        ),
+    );
+    limiter?.runDue();
+    return Promise.all(outcomes);
+  }
+  return { ...checkedMachine, limiter, watchdog, run };
 }
 
-it('hand-written code is not terminated by default', () => {
-  expect(limiterOf(HAND_WRITTEN)).toBeNull();
-  expect(limiterOf(WRAPPER)?.run({ name: 'total' }, () => 7)).toBe(7);
+it('hand-written code is not terminated by default', async () => {
+  expect(nodeOf(HAND_WRITTEN).limiter).toBeNull();
+  const { run, watchdog } = nodeOf(WRAPPER);
+  expect(await run(['a', 'ab'])).toEqual([answer(1), answer(2)]);
+  expect(watchdog).not.toHaveBeenCalled();
 });
 
-it('the cache of a paged state is cleared after a termination', () => {
-  const clearCache = vi.fn();
-  expect(() => limiterOf(DEFINED, clearCache)?.run({ name: 'total' }, () => 7)).toThrow('total timed out');
-  expect(clearCache).toHaveBeenCalledOnce();
+it('a termination fails only the running query, and clears the cache of a paged state', async () => {
+  const { run, watchdog, views } = nodeOf(DEFINED);
+  watchdog.mockImplementationOnce((_, work) => vmWatchdog()(400, work));
+  expect(await run(['a', 'spin', 'ab'])).toMatchObject([
+    answer(1),
+    { error: { code: 'TIMEOUT' } },
+    answer(2),
+  ]);
+  expect(views.clearCache).toHaveBeenCalledOnce();
 });
 
-it("the watchdog passes on a query's own exception", () => {
+it('no result of a round counts if the state turns out to be damaged', async () => {
+  const { run, checkReads } = nodeOf(DEFINED);
+  const error = new Error('damaged');
+  checkReads.mockImplementation(() => {
+    throw error;
+  });
+  expect(await run(['a', 'ab'])).toEqual([{ error }, { error }]);
+});
+
+it('a query does not read a state from before its barrier', async () => {
+  expect(await nodeOf(DEFINED).run(['a'], AT.index + 1)).toMatchObject([{ error: { code: 'OFFLINE' } }]);
+});
+
+it('the watchdog passes on an exception', () => {
   expect(() => vmWatchdog()(60_000, () => JSON.parse('{'))).toThrow(SyntaxError);
 });

@@ -142,11 +142,8 @@ export class CheckedMachine<Command, Query, Result> implements StateMachine<Comm
     this.checkReads();
     if (typeof this.inner.query !== 'function') throw missingMethod(this.#names.query);
     try {
-      const result =
-        query instanceof GuardedQuery
-          ? (query.run((each) => this.inner.query(each as Query)) as Result)
-          : this.inner.query(query);
-      return synchronous(result, this.#names.query);
+      if (!(query instanceof GuardedQuery)) return synchronous(this.inner.query(query), this.#names.query);
+      return query.run((each) => synchronous(this.inner.query(each as Query), this.#names.query)) as Result;
     } finally {
       this.checkReads();
     }

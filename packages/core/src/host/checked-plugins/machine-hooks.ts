@@ -52,7 +52,7 @@ export function givenInputOf(call: unknown): Uint8Array | undefined {
   return (call as { readonly input?: { readonly [GIVEN_INPUT]?: Uint8Array } } | null)?.input?.[GIVEN_INPUT];
 }
 
-/** Takes the place of a query in a read. `run` is called when the read is due, and decides whether and how to call the machine. */
+/** Takes the place of a query in a read. `run` is called when the read is due, and may ask the machine any number of queries. */
 export class GuardedQuery {
   readonly run: (ask: (query: unknown) => unknown) => unknown;
 

@@ -1,0 +1,105 @@
+import type { Read } from '@smalti/client/internal';
+import type { Clock, Timer } from '@smalti/core';
+import type { Tenant } from '../shares/tenant.ts';
+import type { Outbox } from './client-context.ts';
+import type { DueQuery, QueryLimiter, QueryOutcome } from './query-limiter.ts';
+
+/** After a query has run this long, the connection's next query waits for a pause, in which the node does its other work. */
+const SLOW_QUERY_MS = 250;
+const QUERY_PAUSE_MS = 50;
+
+/** The ordered reads between two writes of a connection. */
+interface ReadRun {
+  /** The number of read barriers in flight. */
+  barriers: number;
+  precedesWrite: boolean;
+}
+
+/**
+ * The queries of one connection that have a time limit. A query is due once its read barrier has passed, and may then see any later
+ * state, except a later write of its own connection. So it waits for the next frame, to run together with the queries of all connections.
+ * If such a write is in flight, the query runs in the callback of the last barrier before that write instead.
+ */
+export class LimitedQueries {
+  readonly #limiter: QueryLimiter;
+  readonly #outbox: Outbox;
+  readonly #tenant: Tenant;
+  readonly #clock: Pick<Clock, 'setTimer'>;
+  /** The due queries that must not see a later write. */
+  readonly #ordered = new Set<DueQuery>();
+  /** The due queries whose time counts towards a ticket's share: those that may need no leader. */
+  readonly #charged = new Set<DueQuery>();
+  #run: ReadRun = { barriers: 0, precedesWrite: false };
+  #pause: Timer | null = null;
+  #isStopped = false;
+
+  constructor(limiter: QueryLimiter, outbox: Outbox, tenant: Tenant, clock: Pick<Clock, 'setTimer'>) {
+    this.#limiter = limiter;
+    this.#outbox = outbox;
+    this.#tenant = tenant;
+    this.#clock = clock;
+  }
+
+  /** True if queries may be waiting for the ticket's share of time. The caller must then call {@link runCharged} when there is time. */
+  get mayLackTime(): boolean {
+    return this.#tenant.isLimited && this.#pause === null && this.#charged.size > 0;
+  }
+
+  runCharged(): void {
+    if (this.mayLackTime) this.#limiter.runDue(this.#charged);
+  }
+
+  /** True if a write has to wait, because a query must not see it. */
+  get holdWrites(): boolean {
+    return this.#ordered.size > 0;
+  }
+
+  /** Must be called when the connection submits a write. */
+  writeFollows(): void {
+    this.#run.precedesWrite = true;
+    this.#run = { barriers: 0, precedesWrite: false };
+  }
+
+  /** Returns the callback for the query's read barrier. `done` is called once. */
+  add(query: unknown, { weak, maxAgeMs }: Read, done: (outcome: QueryOutcome) => void) {
+    const run = weak ? null : this.#run;
+    const isCharged = weak || maxAgeMs != null;
+    if (run !== null) run.barriers++;
+    const enqueue = (index: number): void => {
+      const due: DueQuery = {
+        query,
+        index,
+        mayRun: () => this.#pause === null && (!isCharged || this.#tenant.hasTime),
+        settle: (outcome, ms) => {
+          this.#ordered.delete(due);
+          if (this.#charged.delete(due)) this.#tenant.spend(ms);
+          if (ms >= SLOW_QUERY_MS) this.#startPause();
+          done(outcome);
+        },
+      };
+      if (!weak) this.#ordered.add(due);
+      if (isCharged) this.#charged.add(due);
+      this.#limiter.add(due);
+      this.#outbox.wake();
+    };
+    return (error: unknown, barrier: { readonly at: { readonly index: number } } | null): void => {
+      if (barrier === null || this.#isStopped) done({ error });
+      else enqueue(barrier.at.index);
+      if (run !== null && --run.barriers === 0 && run.precedesWrite) this.#limiter.runNow([...this.#ordered]);
+    };
+  }
+
+  /** Drops the queries that have not run. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#pause?.cancel();
+    this.#limiter.fail([...this.#ordered, ...this.#charged], null);
+  }
+
+  #startPause(): void {
+    this.#pause ??= this.#clock.setTimer(QUERY_PAUSE_MS, () => {
+      this.#pause = null;
+      this.#outbox.wake();
+    });
+  }
+}
