@@ -1,3 +1,4 @@
+import type { InputSchema } from '@smalti/machine';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { defineMachine, type MachineDefinition, mapOf, openSmalti } from '../src/index.ts';
 import { CLUSTER_INTERNALS } from '../src/testing/cluster-internals.ts';
@@ -133,6 +134,48 @@ it('a command that the leader lacks fails alone, for a member and for its client
       { value: ++count },
     ]);
   }
+});
+
+it('a write that is resent to a node with a stricter schema keeps its result if it was applied', async () => {
+  const refused: number[] = [];
+  let onApply = () => {};
+  const withMaximum = (most: number) => {
+    function validate(value: number) {
+      if (value <= most) return { value };
+      refused.push(value);
+      return { issues: [{ message: 'too much' }] };
+    }
+    return defineMachine({
+      ...base,
+      commands: {
+        add: {
+          schema: { '~standard': { version: 1, validate } } as InputSchema<number>,
+          run({ counts }, amount: number) {
+            onApply();
+            return counts.update('all', (count = 0) => count + amount);
+          },
+        },
+      },
+    });
+  };
+  const { cluster } = await start(withMaximum(1_000));
+  await restartWith(cluster, 'n2', withMaximum(10));
+  const { commands } = await cluster.connect({ id: 'page', nodes: ['n1', 'n2'] });
+  cluster.cut('page', 'n2');
+  await commands.add(1);
+  cluster.heal();
+  // The reply to the first write is lost, and the later writes never reach n1.
+  const isCut = new Promise<void>((resolve) => {
+    onApply = () => resolve(cluster.cut('page', 'n1'));
+  });
+  const applied = commands.add(100);
+  await isCut;
+  expect(await Promise.allSettled([applied, commands.add(200), commands.add(2)])).toMatchObject([
+    { value: 101 },
+    { reason: { code: 'BAD_OPTION', outcome: 'not-applied' } },
+    { value: 103 },
+  ]);
+  expect(refused).toEqual([100, 200]);
 });
 
 it('a command of a version that the node lacks is refused before the log, because no schema has checked it', async () => {

@@ -53,6 +53,8 @@ export function clientOn(member: BenchMember): RemoteBackend {
     clock: nodeClock,
     access: new Access(),
     maxCommandBytes: MAX_COMMAND_BYTES,
+    inputChecker: null,
+    queryLimiter: null,
     shares: new Shares(nodeClock),
   };
   const connection = new Connection(

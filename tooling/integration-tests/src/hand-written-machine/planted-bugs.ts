@@ -1,5 +1,8 @@
 import { type Bug, foundBy } from '@smalti/simulation/bug';
 
+const refusedForwards = async (seed: number) =>
+  void (await (await import('./refused-forwards.ts')).runRefusedForwards(seed));
+
 /** Bugs in the calls of a hand-written state machine. */
 export const BUGS: readonly Bug[] = [
   ...foundBy(
@@ -22,6 +25,12 @@ export const BUGS: readonly Bug[] = [
     'batch-left-open': {
       what: 'A batch stays open while the node yields to the event loop',
       marks: { 'batch-ends-before-yield': 'undefined' },
+    },
+  }),
+  ...foundBy(refusedForwards, /was applied/, {
+    'later-forwards-stay': {
+      what: 'A leader appends the queued batches that follow a refused one',
+      marks: { 'later-forwards': 'null' },
     },
   }),
 ];
