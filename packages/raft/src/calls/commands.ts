@@ -323,7 +323,8 @@ export class Commands {
   /** Fails a requeued request that the leader cannot decode. Returns false if the request has ended, or has become a fill. */
   rejectedByLeader(request: Request, reason: string): boolean {
     if (request.state === 'done' || request.commands.length === 0) return false;
-    this.#giveUp(request, unreadableOnLeader(reason, outcomeOf(request), idOf(request)));
+    const outcome = /* mark: refused-outcome */ outcomeOf(request);
+    this.#giveUp(request, unreadableOnLeader(reason, outcome, idOf(request)));
     return true;
   }
 

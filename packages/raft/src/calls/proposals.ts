@@ -103,7 +103,7 @@ export class Proposals {
     const { consensus, limits } = this.#context;
     const refused = this.#refused.get(from);
     const mayTake =
-      !(refused?.term === term && refused.id + 1 === id) &&
+      !(refused?.term === term && refused.id + 1 === /* mark: follows-refusal */ id) &&
       !this.#replies.owesRefusal(from) &&
       consensus.leads &&
       consensus.term === term &&

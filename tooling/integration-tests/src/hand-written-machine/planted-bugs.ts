@@ -28,6 +28,17 @@ export const BUGS: readonly Bug[] = [
     },
   }),
   ...foundBy(refusedForwards, /was applied/, {
+    'refusal-overtaken': {
+      what: 'A leader accepts a batch that was sent behind a refused one',
+      marks: { 'follows-refusal': '0' },
+      seed: 2,
+    },
+  }),
+  ...foundBy('packages/raft/test/calls/ways-to-the-log.test.ts', /is not overtaken|has an unknown outcome/, {
+    'refusal-ignores-copies': {
+      what: 'A refused command counts as not applied, although an earlier leader may have logged it',
+      marks: { 'refused-outcome': "'not-applied'" },
+    },
     'later-forwards-stay': {
       what: 'A leader appends the queued batches that follow a refused one',
       marks: { 'later-forwards': 'null' },

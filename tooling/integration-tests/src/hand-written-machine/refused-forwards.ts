@@ -6,7 +6,7 @@ const ROUNDS = 6;
 const WRITES_PER_ROUND = 60;
 const TIMING = { heartbeatMs: 50, electionMinMs: 250, electionMaxMs: 500 };
 /** This limit makes forwarded batches wait on the leader, which refuses further ones meanwhile. */
-const LIMITS = { maxUncommitted: 2 };
+const LIMITS = { maxUncommitted: 4 };
 
 /** Records the numbers that it applies. Its codec rejects those that `isRefused` selects, unless it has accepted them before. */
 class Journal implements StateMachine<number, null, null> {
@@ -75,7 +75,7 @@ export async function runRefusedForwards(seed: number): Promise<ReadonlySet<stri
       // A node must decode the entries of other leaders, so it refuses only once it has applied them.
       (journals[at] as Journal).isRefused = (value) => {
         const { role, term, applied } = group.status();
-        return role === 'leader' && applied.term === term && value % 4 === 0 && value % 3 !== at;
+        return role === 'leader' && applied.term === term && value % 7 === 0 && value % 3 !== at;
       };
       const client = await cluster.connect({ nodes: cluster.ids.toSpliced(at, 1) });
       writers.push(
@@ -94,14 +94,11 @@ export async function runRefusedForwards(seed: number): Promise<ReadonlySet<stri
         () => network.reset(leader, follower),
       ];
       const faultAt = random.below(WRITES_PER_ROUND);
+      let writer = random.pick(writers);
       for (let step = 0; step < WRITES_PER_ROUND; step++) {
-        const writer = random.pick(writers);
-        pending.push(
-          writer.send(pending.length).then(
-            () => ({ writer, error: null }),
-            (error) => ({ writer, error }),
-          ),
-        );
+        // A run of one writer's commands keeps several of its batches in flight.
+        if (random.below(4) === 0) writer = random.pick(writers);
+        pending.push(write(writer, pending.length));
         if (step === faultAt) faults[round % faults.length]?.();
         await cluster.advance(random.below(2));
       }
@@ -120,6 +117,13 @@ export async function runRefusedForwards(seed: number): Promise<ReadonlySet<stri
   } finally {
     await cluster.close();
   }
+}
+
+function write(writer: Writer, value: number): Promise<Write> {
+  return writer.send(value).then(
+    () => ({ writer, error: null }),
+    (error) => ({ writer, error }),
+  );
 }
 
 function check(writes: readonly Write[], applied: readonly number[]): void {
