@@ -1,5 +1,5 @@
 import type { Read } from '@smalti/client/internal';
-import type { Clock, Timer } from '@smalti/core';
+import { type Clock, SmaltiError, type Timer } from '@smalti/core';
 import type { Tenant } from '../shares/tenant.ts';
 import type { Outbox } from './client-context.ts';
 import type { DueQuery, QueryLimiter, QueryOutcome } from './query-limiter.ts';
@@ -85,6 +85,9 @@ export class LimitedQueries {
     return (error: unknown, barrier: { readonly at: { readonly index: number } } | null): void => {
       if (barrier === null || this.#isStopped) done({ error });
       else enqueue(barrier.at.index);
+      // A checkpoint has replaced the state, which may therefore contain the write.
+      if (run?.precedesWrite === true && error instanceof SmaltiError && error.code === 'OVERTAKEN')
+        this.#limiter.fail([...this.#ordered], error);
       if (run !== null && --run.barriers === 0 && run.precedesWrite) this.#limiter.runNow([...this.#ordered]);
     };
   }

@@ -1,6 +1,7 @@
-import { silentLogger } from '@smalti/core';
+import { SmaltiError, silentLogger } from '@smalti/core';
 import { DIAGNOSTICS, type GuardedQuery, INPUT_CHECK } from '@smalti/core/internal';
 import { expect, it, vi } from 'vitest';
+import { LimitedQueries } from '../../src/client/limited-queries.ts';
 import { QueryLimiter, type QueryOutcome } from '../../src/client/query-limiter.ts';
 import { vmWatchdog } from '../../src/client/watchdog.ts';
 
@@ -79,4 +80,22 @@ it('a query does not read a state from before its barrier', async () => {
 
 it('the watchdog passes on an exception', () => {
   expect(() => vmWatchdog()(60_000, () => JSON.parse('{'))).toThrow(SyntaxError);
+});
+
+it('a due query fails if an installed checkpoint may contain the next write of its connection', () => {
+  const { limiter } = nodeOf(DEFINED);
+  const queries = new LimitedQueries(
+    limiter as QueryLimiter,
+    { wake() {} } as never,
+    {} as never,
+    {} as never,
+  );
+  const outcomes: QueryOutcome[] = [];
+  const add = () => queries.add({ name: 'a' }, { weak: false } as never, (outcome) => outcomes.push(outcome));
+  const [firstBarrier, secondBarrier] = [add(), add()];
+  queries.writeFollows();
+  firstBarrier(null, { at: AT });
+  const error = new SmaltiError('OVERTAKEN', 'a checkpoint was installed');
+  secondBarrier(error, null);
+  expect(outcomes).toEqual([{ error }, { error }]);
 });
