@@ -21,8 +21,8 @@ interface Reply extends RefusalCause {
 interface Debt {
   /** The reply to the last accepted batch of forwarded commands. It implies that earlier batches were accepted too. */
   placed: Reply | null;
-  /** The reply to the first refused batch of forwarded commands. It implies that later batches were refused too. */
-  refused: Reply | null;
+  /** The refusals, in the order of their batches. None can stand for the later ones, because the follower may have forgotten its batch. */
+  readonly refused: Reply[];
 }
 
 /** Returns false, without sending, if the send buffer is full. */
@@ -45,15 +45,15 @@ export class ForwardReplies {
    * commands from that follower.
    */
   owesRefusal(to: MemberKey): boolean {
-    return (this.#debts.get(to)?.refused ?? null) !== null;
+    return (this.#debts.get(to)?.refused.length ?? 0) > 0;
   }
 
   give(to: MemberKey, reply: Reply): void {
     const owed = this.#debts.get(to);
     if (owed === undefined && this.#sendReply(to, reply)) return;
-    const debt = owed ?? { placed: null, refused: null };
+    const debt: Debt = owed ?? { placed: null, refused: [] };
     if (reply.first > 0) debt.placed = reply;
-    else if (debt.refused === null || reply.id < debt.refused.id) debt.refused = reply;
+    else debt.refused.splice(debt.refused.findLastIndex(({ id }) => id < reply.id) + 1, 0, reply);
     this.#debts.set(to, debt);
     this.#pay(to, debt);
   }
@@ -75,8 +75,9 @@ export class ForwardReplies {
   #pay(to: MemberKey, debt: Debt): void {
     if (debt.placed !== null && !this.#sendReply(to, debt.placed)) return;
     debt.placed = null;
-    if (debt.refused !== null && !this.#sendReply(to, debt.refused)) return;
-    this.#debts.delete(to);
+    const unsent = debt.refused.findIndex((reply) => !this.#sendReply(to, reply));
+    if (unsent === -1) this.#debts.delete(to);
+    else debt.refused.splice(0, unsent);
   }
 
   #sendReply(to: MemberKey, reply: Reply): boolean {

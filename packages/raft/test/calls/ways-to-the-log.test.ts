@@ -305,6 +305,23 @@ describe('a forwarded command', () => {
     expect(log).toEqual([1]);
   });
 
+  it('gets its refusal after an unsent one whose batch the follower has already requeued', () => {
+    const { send, arrive, answer, goOn, forwarding, proposals, log, lane } = bench();
+    send(1);
+    arrive(0);
+    send(2);
+    lane.full = true;
+    arrive();
+    answer();
+    forwarding.release();
+    forwarding.turn();
+    arrive();
+    lane.full = false;
+    proposals.turn(false);
+    goOn(3);
+    expect(log).toEqual([1, 2]);
+  });
+
   it('is forgotten when a later one is confirmed, if its own reply was not sent', () => {
     const { send, arrive, answer, forwarding, proposals, lane } = bench();
     for (let value = 1; value <= 5; value++) {
