@@ -25,7 +25,7 @@ export interface DamageWatchDeps {
 export class DamageWatch {
   readonly #deps: DamageWatchDeps;
   #isDue = false;
-  /** The last checkpoint that lacked a chunk, until a check finds none missing. */
+  /** The last checkpoint that lacked a chunk, until a check finds the newest one whole. */
   #damaged: ChunkName | null = null;
   #check: object | null = null;
   #nextAt = 0;
@@ -82,7 +82,8 @@ export class DamageWatch {
       this.#nextAt = context.platform.clock.now() + pauseMs;
       // The store still has a chunk whose read has failed with an I/O error.
       const missing = lost?.find((name) => !store.has(name));
-      this.#damaged = missing === undefined ? null : checkpoint.root;
+      if (isWhole) this.#damaged = null;
+      else if (missing !== undefined) this.#damaged = checkpoint.root;
       if (missing !== undefined && newest()?.root === checkpoint.root) lacks(checkpoint, missing);
       context.wake();
     });
