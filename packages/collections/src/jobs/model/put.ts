@@ -13,8 +13,8 @@ import { type Changed, integerOf } from '../../calls/results.ts';
 import { toStored } from '../../calls/stored-text.ts';
 import { warnOfAccidentalKey, warnOnce } from '../../calls/warnings.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
-import { warnOfCappedBackoff, warnOfEarlyDeadline, warnOfTimestamp } from './ineffective-options.ts';
 import { Batch, linkedPutOp, runReferenceOf } from './batch.ts';
+import { warnOfCappedBackoff, warnOfEarlyDeadline, warnOfTimestamp } from './ineffective-options.ts';
 import {
   type JobKey,
   type JobOptions,
