@@ -1,6 +1,7 @@
 import {
   encodeClientFrame,
   encodePlain,
+  FRAME_BYTES,
   MAX_CALLS_PER_LANE,
   MAX_LANE_BYTES,
   MAX_SUBSCRIPTIONS,
@@ -65,7 +66,9 @@ describe('the limits of a connection', () => {
   it('end it when more bytes of calls are in flight than two lanes hold', async () => {
     const client = await congestedClient();
     const large = client.requestOf(get('k'.repeat(MAX_COMMAND_BYTES - 100)));
-    client.send(...times((2 * MAX_LANE_BYTES) / MAX_COMMAND_BYTES + 2, () => large));
+    client.send(
+      ...times(Math.floor((2 * (MAX_LANE_BYTES + FRAME_BYTES)) / MAX_COMMAND_BYTES) + 2, () => large),
+    );
     expect(client.connection.isOpen).toBe(true);
     expect((await client.ask(large)).closing?.message).toMatch(/bytes of calls are in flight/);
   });
