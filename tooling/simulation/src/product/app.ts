@@ -40,6 +40,8 @@ export class App {
   readyAt = Number.POSITIVE_INFINITY;
   /** The number of loops that have not ended. */
   loops = 0;
+  /** The time at which the last pause of any loop ends. */
+  pausesUntil = 0;
   readonly #cluster: Cluster;
   readonly #process: SimProcess;
   readonly #stop = new AbortController();
@@ -98,7 +100,9 @@ export class App {
   async loop(maxPauseMs: number | (() => number), step: () => Promise<unknown>): Promise<void> {
     this.loops += 1;
     for (;;) {
-      await this.sleep(this.random.between(0, typeof maxPauseMs === 'number' ? maxPauseMs : maxPauseMs()));
+      const pauseMs = this.random.between(0, typeof maxPauseMs === 'number' ? maxPauseMs : maxPauseMs());
+      this.pausesUntil = Math.max(this.pausesUntil, this.#cluster.world.sim.now + pauseMs);
+      await this.sleep(pauseMs);
       if (!this.isOpen || this.#cluster.isChecking) break;
       await this.attempt(step());
     }

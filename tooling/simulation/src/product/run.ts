@@ -167,7 +167,9 @@ function faultOf(name: string): Fault {
 async function checkWorkloads(cluster: Cluster): Promise<App> {
   const { world } = cluster;
   cluster.isChecking = true;
-  await world.demand('members-recover', MAX_RECOVERY_MS, () => {
+  // Among many processes, a workload's pause between two calls can outlast the time for a recovery.
+  const pausesMs = cluster.liveApps.map(({ pausesUntil }) => pausesUntil - world.sim.now + 1_000);
+  await world.demand('members-recover', Math.max(MAX_RECOVERY_MS, ...pausesMs), () => {
     const isServed = (app?: App) => app?.isAlive && app.state === 'connected';
     const unserved = cluster.clients.find(({ id }) => !isServed(cluster.apps.get(id)));
     if (unserved !== undefined) return `${unserved.id} is not connected`;
