@@ -17,6 +17,7 @@ RUN npx --yes pnpm@10 install --filter '{.}' --frozen-lockfile --ignore-scripts 
 FROM debian:bookworm-slim
 RUN apt-get update \
  && apt-get install --yes --no-install-recommends tini \
+ && apt-get clean \
  && rm -r /var/lib/apt/lists/*
 COPY --from=build /usr/local/bin/node /usr/local/bin/
 COPY --from=build /app /usr/local/lib/smalti
