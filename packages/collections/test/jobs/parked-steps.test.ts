@@ -1,6 +1,12 @@
 import { SmaltiError } from '@smalti/core';
 import { expect, it } from 'vitest';
-import type { Job, JobOptions, WorkOptions } from '../../src/index.ts';
+import {
+  type Collections,
+  type Job,
+  type JobOptions,
+  UnrecoverableError,
+  type WorkOptions,
+} from '../../src/index.ts';
 import { later, pause, three, warningsOf } from '../locks/lock-bench.ts';
 
 const LEASE_MS = 9_000;
@@ -196,4 +202,25 @@ it('close gives a parked job back at its timeout', async () => {
   await sim.runFor(1_000);
   await sim.complete(Promise.all([a.collections.close({ timeoutMs: 100 }), worker]));
   expect(await statusOf(0)).toMatchObject({ attempts: 0 });
+});
+
+it.each<[string, (job: Job<number>, collections: Collections) => unknown]>([
+  ['returns', () => {}],
+  ['throws an UnrecoverableError', () => Promise.reject(new UnrecoverableError('down'))],
+  ['compensates', (job) => job.step('cancel', () => {})],
+  ['calls done', (job) => job.done()],
+  ['calls tx.done', (job, collections) => collections.transaction((tx) => tx.done(job))],
+])('a job that is turned away runs again, although its handler %s', async (_, react) => {
+  const { sim, b, effects, step, work, freeMemory } = await backlog(2, { attempts: 1 });
+  let refusals = 0;
+  void work((job) =>
+    step(job).catch(() => {
+      refusals++;
+      return react(job, b.collections);
+    }),
+  );
+  await sim.runFor(1_000);
+  expect(refusals).toBeGreaterThan(0);
+  await freeMemory(15_000);
+  expect(effects).toEqual([0, 1]);
 });

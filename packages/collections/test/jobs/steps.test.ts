@@ -360,41 +360,33 @@ describe('a race keeps its winner', () => {
 });
 
 describe('a refusal for the machine version', () => {
-  it.each<[string, Handler]>([
-    ['throws another error', () => down()],
-    ['returns', () => {}],
-    ['throws an UnrecoverableError', () => Promise.reject(new UnrecoverableError('down'))],
-    ['compensates', (job, effect) => job.step('cancel', () => effect('cancelled'))],
-    ['calls done', (job) => job.done()],
-    ['calls tx.done', (job, _, { collections }) => collections.transaction((tx) => tx.done(job))],
-  ])(
-    'costs no attempt if the handler %s, although the job cannot be given back at once',
-    async (_, react) => {
-      const { sim, bench, b, queue, id, effects } = await work(
-        async (job, effect, worker) => {
-          worker.fails = 'OFFLINE';
-          const [first, second] = [job.step('a', () => effect('a')), job.step('b', () => effect('b'))];
-          worker.fails = null;
-          try {
-            await first;
-            await second;
-          } catch {
-            await pause(worker, 10);
-            await react(job, effect, worker);
-          }
-        },
-        { attempts: 1 },
-        5,
-      );
-      expect(effects).toEqual([]);
-      bench.version = 6;
-      await sim.runFor(11_000);
-      expect(effects).toEqual(['a', 'b']);
-      expect(await sim.complete(queue.status(id))).toMatchObject({ state: 'completed', attempts: 1 });
-      expect(warningsOf(b)).toContain('Finish the upgrade');
-      expect(warningsOf(b)).not.toMatch(/has failed|threw/);
-    },
-  );
+  it.each<[string, (job: Parameters<Handler>[0], error: unknown) => Promise<void>]>([
+    ['throws it', (_, error) => Promise.reject(error)],
+    ['wraps it', (_, cause) => Promise.reject(new Error('no payment', { cause }))],
+    ['passes it to retry', (job, error) => job.retry(0, { error })],
+  ])('costs no attempt if the handler %s', async (_, react) => {
+    const { sim, bench, b, queue, id, effects } = await work(
+      (job, effect) => job.step('a', () => effect('a')).catch((error) => react(job, error)),
+      { attempts: 1 },
+      5,
+    );
+    expect(effects).toEqual([]);
+    bench.version = 6;
+    await sim.runFor(11_000);
+    expect(effects).toEqual(['a']);
+    expect(await sim.complete(queue.status(id))).toMatchObject({ state: 'completed', attempts: 1 });
+    expect(warningsOf(b)).toContain('Finish the upgrade');
+    expect(warningsOf(b)).not.toMatch(/has failed|threw/);
+  });
+
+  it('lets a handler complete its job without the step', async () => {
+    const { effects, status } = await work(
+      (job, effect) => job.step('a', () => effect('a')).catch(() => effect('fallback')),
+      { attempts: 1 },
+      5,
+    );
+    expect([effects, status?.state]).toEqual([['fallback'], 'completed']);
+  });
 
   const refuse = (text = 'x needs version 7 of the state machine') =>
     Promise.reject(new SmaltiError('REJECTED', text));

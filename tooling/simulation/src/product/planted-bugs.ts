@@ -996,7 +996,7 @@ export const BUGS: readonly Bug[] = [
     },
     'version-refusal-counts': {
       what: 'A step uses up attempts during an upgrade',
-      marks: { 'step-lacks-version': 'error' },
+      marks: { 'step-lacks-version': 'null' },
       symptom: /costs no attempt/,
     },
   }),

@@ -36,7 +36,7 @@ const MAX_NESTED_ERRORS = 7;
 /** The errors of a call that found no leader, or whose leader lost its majority. A client drops its link to a node without a leader. */
 const NO_QUORUM_CODES: readonly ErrorCode[] = ['OFFLINE', 'OVERTAKEN', 'UNKNOWN_OUTCOME', 'LINK_LOST'];
 
-/** The refusals for the machine version that the effects of steps have thrown. Elsewhere in a handler, such a refusal is a failure. */
+/** The refusals for the machine version that steps or their effects have thrown. Elsewhere in a handler, such a refusal is a failure. */
 const refusedInSteps = new WeakSet<SmaltiError>();
 
 /** Describes any thrown value. It never throws, even for a revoked proxy, a throwing getter or a circular cause. */
@@ -78,7 +78,7 @@ export function lacksVersion(error: unknown): boolean {
   );
 }
 
-/** Records that the effect of a step has thrown, so that a refusal for the machine version costs no attempt. */
+/** Records that a step or its effect has thrown, so that a refusal for the machine version costs no attempt. */
 export function noteStepError(thrown: unknown): void {
   const refusal = findCause(thrown, lacksVersion);
   if (refusal !== undefined) refusedInSteps.add(refusal);

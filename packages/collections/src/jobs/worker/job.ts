@@ -136,8 +136,8 @@ export class Job<V> {
    * No step starts once the attempt has failed, except inside a step that is still running. A browser cannot recognize such a call after an
    * `await`, so it starts and awaits any step while another runs.
    *
-   * The first step gives the job back and throws, without using an attempt, before machine version 6 and while the steps of other jobs wait
-   * for memory. Catching that error does not keep the job.
+   * The first step gives the job back and throws, without using an attempt, while the steps of other jobs wait for memory. Catching that
+   * error does not keep the job. Before machine version 6, a step throws `REJECTED`, which costs no attempt either.
    *
    * @example
    * ```ts

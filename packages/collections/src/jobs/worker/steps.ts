@@ -167,7 +167,8 @@ export class Steps {
     try {
       checkFeature(lease.at, 'step');
     } catch (error) {
-      throw /* mark: step-lacks-version */ lease.turnAway(error as SmaltiError);
+      noteStepError(/* mark: step-lacks-version */ error);
+      throw error;
     }
     if (/* mark: turns-away */ lease.slots?.isCongested) {
       const text = `${where} is given back before its first step, because the group is out of memory for the steps of other jobs; it will run again`;
