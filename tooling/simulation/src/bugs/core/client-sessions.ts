@@ -13,7 +13,7 @@ export const CLIENT_SESSIONS: readonly Bug[] = [
     },
     'out-of-order-accepted': {
       what: 'H7: A sequence number is accepted although lower ones are missing',
-      seed: 14,
+      seed: 15,
       file: 'packages/core/src/building-blocks/client-session/session-table.ts',
       find: '  if (sequence === session.next) return NEXT;',
       replace: '  if (sequence >= session.next) {\n    session.next = sequence;\n    return NEXT;\n  }',
