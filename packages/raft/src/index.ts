@@ -70,7 +70,7 @@ export type {
 export type { GroupTopics, TopicInterest, TopicListener, TopicMessageId, TopicPeer } from './api/topics.ts';
 export type { Position, Reached, When } from './api/when.ts';
 export type { AnyStateSync } from './catch-up/strategy-codecs.ts';
-export type { SyncStatus, SyncTotals } from './catch-up/sync-status.ts';
+export type { SyncStatus, SyncTotals } from './catch-up/sync-counters.ts';
 export type { ChangeRefusalReason, MemberChange } from './engine/membership/membership.ts';
 export { type CalendarLeadChange, decodeCalendarLeadChange } from './engine/time/calendar.ts';
 export {
@@ -79,7 +79,7 @@ export {
   type TimingConflict,
   timingScale,
 } from './engine/timing.ts';
-export { isRolledBack } from './marks/mark-record.ts';
+export { isRolledBack } from './rollback/generation-record.ts';
 export type { ChangeOptions, LeaveOptions, Members, NewMember } from './members/members.ts';
 export {
   type AutopilotOptions,
@@ -133,7 +133,7 @@ export {
 export {
   /** @deprecated Use `isRolledBack`. */
   isRolledBack as wentBack,
-} from './marks/mark-record.ts';
+} from './rollback/generation-record.ts';
 export {
   /** @deprecated Use `bootstrapFromCheckpoint`. */
   bootstrapFromCheckpoint as foundFrom,

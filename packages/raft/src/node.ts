@@ -35,14 +35,14 @@ import {
 } from './api/join-options.ts';
 import { checkStrategies, requireInstalling } from './catch-up/strategy-codecs.ts';
 import { type Restored, restore } from './checkpoints/restore.ts';
-import { refuseHiddenLog, refuseOtherMachine } from './founding/hidden-log.ts';
-import { StoredClusters } from './founding/stored-clusters.ts';
+import { refuseHiddenLog, refuseOtherMachine } from './bootstrap/group-id-mismatch.ts';
+import { StoredClusters } from './bootstrap/stored-clusters.ts';
 import { checkedHooks } from './group/checked-hooks.ts';
 import { GroupFacade } from './group/group.ts';
 import { GroupRuntime } from './group/runtime.ts';
-import { settled } from './group/settled.ts';
-import { checkVersions } from './machine/version-in-force.ts';
-import { DirectoryMarks } from './marks/directory-marks.ts';
+import { settled } from './async/await-callback.ts';
+import { checkVersions } from './machine/active-version.ts';
+import { DirectoryMarks } from './rollback/rollback-detector.ts';
 import { autopilot } from './members/policy.ts';
 import { checkVoters } from './members/voter-count.ts';
 

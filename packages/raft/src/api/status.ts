@@ -10,7 +10,7 @@ import type {
   Refusal,
   Term,
 } from '@smalti/core';
-import type { SyncStatus } from '../catch-up/sync-status.ts';
+import type { SyncStatus } from '../catch-up/sync-counters.ts';
 import type { CheckpointStatus } from './checkpoints.ts';
 import type { MemoryUse } from './memory.ts';
 import type { Role } from './options.ts';

@@ -9,7 +9,7 @@ import {
   type SmaltiError,
 } from '@smalti/core';
 import { outOfOrder, rejected, replyGone, sequenceConsumed, unreadableResult } from '../api/errors.ts';
-import { repliedResults } from '../machine/handed-out.ts';
+import { repliedResults } from '../machine/result-copies.ts';
 import { type CommandResult, idOf, type Request, type Settlement } from './request.ts';
 
 /** The end of a request: an error or a settlement. */

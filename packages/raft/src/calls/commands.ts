@@ -26,7 +26,7 @@ import {
 } from '../api/errors.ts';
 import type { CommandOptions } from '../api/group.ts';
 import type { CommandPreparer } from '../api/preparer.ts';
-import type { GroupContext } from '../group/context.ts';
+import type { GroupContext } from '../context/context.ts';
 import type { Admission } from './admission.ts';
 import { type ClientSession, OpenSessions, OwnSession } from './client-sessions.ts';
 import { endOf } from './command-results.ts';

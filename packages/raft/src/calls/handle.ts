@@ -24,11 +24,11 @@ import type {
 } from '../api/group.ts';
 import type { CallOptions, Platform } from '../api/options.ts';
 import { checkCallOptions } from '../api/wait-for.ts';
-import { answerFor } from '../machine/handed-out.ts';
+import { answerFor } from '../machine/result-copies.ts';
 import type { Health } from '../status/health.ts';
 import type { Admission } from './admission.ts';
 import type { Commands } from './commands.ts';
-import type { EndedCalls } from './ended-calls.ts';
+import type { EndedCalls } from './call-metrics.ts';
 import { HandleCalls } from './handle-calls.ts';
 import type { Reads } from './reads.ts';
 import { checkedId, ENVELOPE_BYTES, type RequestKind, type Settle, type Settlement } from './request.ts';

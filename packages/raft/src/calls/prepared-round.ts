@@ -11,8 +11,8 @@ import { MAX_BATCH_BYTES } from '../api/defaults.ts';
 import type { CommandPreparer, PreparationLimits } from '../api/preparer.ts';
 import type { ProposalPosition } from '../engine/io.ts';
 import { inlinePrepareLimitMs, prepareLimitMs } from '../engine/timing.ts';
-import type { GroupContext } from '../group/context.ts';
-import type { RuntimeOptions } from '../group/runtime-options.ts';
+import type { GroupContext } from '../context/context.ts';
+import type { RuntimeOptions } from '../context/runtime-options.ts';
 import type { Room } from './backlog.ts';
 import { type ForkedReplica, LogEndFork } from './log-end-fork.ts';
 

@@ -8,7 +8,7 @@ import {
   type Term,
 } from '@smalti/core';
 import { MAX_BATCH_BYTES, MAX_BATCH_ENTRIES } from '../api/defaults.ts';
-import type { GroupContext } from '../group/context.ts';
+import type { GroupContext } from '../context/context.ts';
 import type { Backlog, Room } from './backlog.ts';
 import type { BeforeAppend } from './before-append.ts';
 import type { Commands } from './commands.ts';

@@ -1,7 +1,7 @@
 import { DEFAULT_CALL_TIMEOUT_MS, type Index, onAbort, type SmaltiError } from '@smalti/core';
 import { aborted, unanswered } from '../api/errors.ts';
 import type { CallOptions } from '../api/options.ts';
-import type { GroupContext } from '../group/context.ts';
+import type { GroupContext } from '../context/context.ts';
 import type { Admission } from './admission.ts';
 import { Deadlines } from './deadlines.ts';
 import type { HandleCalls, OrderedRead } from './handle-calls.ts';

@@ -12,7 +12,7 @@ import {
 import { LARGE_COMMAND_FACTOR } from '../api/defaults.ts';
 import type { ProposalPosition } from '../engine/io.ts';
 import { slowCommandLimitMs } from '../engine/timing.ts';
-import type { GroupContext } from '../group/context.ts';
+import type { GroupContext } from '../context/context.ts';
 import type { Backlog } from './backlog.ts';
 import { type ForkedReplica, LogEndFork } from './log-end-fork.ts';
 import { type Parked, ParkedSessions } from './parked-sessions.ts';

@@ -14,7 +14,7 @@ import type { HostContext } from './host-context.ts';
 import { HostedSession, type SessionEnding } from './hosted-session.ts';
 import type { EngineSession } from './port.ts';
 import type { AnyStateSync, StrategyCodecs } from './strategy-codecs.ts';
-import type { SyncCounters, SyncStatus } from './sync-status.ts';
+import type { SyncCounters, SyncStatus } from './sync-counters.ts';
 
 /** A sync strategy with its codecs. */
 export interface StrategyWithCodecs {

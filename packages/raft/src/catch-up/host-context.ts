@@ -1,5 +1,5 @@
 import type { EntryDraft } from '@smalti/core';
-import type { Gate } from './gate.ts';
+import type { Gate } from './reentrancy-guard.ts';
 import type { LimitedWarnings } from './limited-warnings.ts';
 import type { PeerVersions } from './peer-versions.ts';
 import type { SyncPort } from './port.ts';

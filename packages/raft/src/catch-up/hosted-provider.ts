@@ -13,7 +13,7 @@ import {
 } from '@smalti/core';
 import { contextOf } from './contexts.ts';
 import { reasonOf } from './errors.ts';
-import { encodeFed } from './fed-payload.ts';
+import { encodeFed } from './sync-entry-payload.ts';
 import type { HostContext } from './host-context.ts';
 import type { SyncEnvelope } from './port.ts';
 import { servedSnapshots } from './snapshot-view.ts';

@@ -27,7 +27,7 @@ import { writableSnapshots } from './snapshot-view.ts';
 import { StallTimer } from './stall-timer.ts';
 import type { AnyStateSync, StrategyCodecs } from './strategy-codecs.ts';
 import { isPromise, StrategyInstance, THREW } from './strategy-instance.ts';
-import type { SyncCounters, SyncStatus } from './sync-status.ts';
+import type { SyncCounters, SyncStatus } from './sync-counters.ts';
 
 /** The result of a session that was not stopped from outside. */
 export type SessionEnding = { readonly done: Cursor } | { readonly failed: SmaltiError };

@@ -17,7 +17,7 @@ import type {
   SyncTiming,
 } from '@smalti/core';
 import type { SessionView } from '../engine/view.ts';
-import type { GroupContext } from '../group/context.ts';
+import type { GroupContext } from '../context/context.ts';
 
 /**
  * The Raft engine's interface to one sync session, which is identified by its epoch. A refused request returns a reason and changes

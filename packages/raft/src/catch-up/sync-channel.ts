@@ -1,7 +1,7 @@
 import type { Bond, CompressionCodec } from '@smalti/core';
 import type { GroupMessage } from '@smalti/wire';
 import type { Platform } from '../api/options.ts';
-import type { PeerWire } from '../group/peer-wire.ts';
+import type { PeerWire } from '../peers/peer-wire.ts';
 import { MAX_INBOX_BYTES, MESSAGE_OVERHEAD_BYTES } from './bounds.ts';
 import { CompressionPolicy } from './compression-policy.ts';
 import type { SyncEnvelope } from './port.ts';

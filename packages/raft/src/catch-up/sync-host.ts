@@ -8,18 +8,18 @@ import {
   SmaltiError,
 } from '@smalti/core';
 import type { SessionEnd } from '../engine/io.ts';
-import type { SyncSessionEvent } from '../group/driver.ts';
+import type { SyncSessionEvent } from '../driver/driver.ts';
 import { CatchUp } from './catch-up.ts';
 import { reasonOf } from './errors.ts';
-import { decodeFed } from './fed-payload.ts';
-import { Gate } from './gate.ts';
+import { decodeFed } from './sync-entry-payload.ts';
+import { Gate } from './reentrancy-guard.ts';
 import type { HostContext } from './host-context.ts';
 import { HostedProvider } from './hosted-provider.ts';
 import { LimitedWarnings } from './limited-warnings.ts';
 import { PeerVersions } from './peer-versions.ts';
 import type { EngineSession, SyncEnvelope, SyncOffer, SyncPort } from './port.ts';
 import { type AnyStateSync, checkStrategies, isStrategyName, StrategyCodecs } from './strategy-codecs.ts';
-import { SyncCounters, type SyncStatus } from './sync-status.ts';
+import { SyncCounters, type SyncStatus } from './sync-counters.ts';
 
 export interface SyncHostOptions {
   /**

@@ -15,7 +15,7 @@ import {
   type SnapshotStateMachine,
   StateSection,
 } from '@smalti/core';
-import type { GenesisEntry } from '../founding/bootstrap.ts';
+import type { GenesisEntry } from '../bootstrap/bootstrap.ts';
 
 /** An immutable snapshot of this replica's state, right after an entry was applied. */
 export interface Captured {

@@ -1,6 +1,6 @@
 import { type Anchor, backoffMs, type ChunkName, type SnapshotStore } from '@smalti/core';
 import { run } from '@smalti/core/steps';
-import type { GroupContext } from '../group/context.ts';
+import type { GroupContext } from '../context/context.ts';
 import { findLostChunks } from './chunk-check.ts';
 
 /** The first and the longest pause between two checks, in milliseconds. They bound the work that a failing disk causes. */

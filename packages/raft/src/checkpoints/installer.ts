@@ -7,7 +7,7 @@ import {
   showCursor,
 } from '@smalti/core';
 import { call, run, type Steps } from '@smalti/core/steps';
-import type { Driver } from '../group/driver.ts';
+import type { Driver } from '../driver/driver.ts';
 import type { Applier } from '../machine/applier.ts';
 import { CheckpointReader } from './checkpoint-reader.ts';
 import { findLostChunks, removeIntact } from './chunk-check.ts';

@@ -8,7 +8,7 @@ import {
   type SnapshotStore,
   sameCursor,
 } from '@smalti/core';
-import type { GroupContext } from '../group/context.ts';
+import type { GroupContext } from '../context/context.ts';
 
 /** The retry delay after a failed store operation, such as on a full disk, in milliseconds. */
 const RETRY_DELAY_MS = 5_000;

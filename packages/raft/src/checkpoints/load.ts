@@ -17,7 +17,7 @@ import {
   versionsOf,
 } from '@smalti/core';
 import type { Steps } from '@smalti/core/steps';
-import type { GenesisEntry } from '../founding/bootstrap.ts';
+import type { GenesisEntry } from '../bootstrap/bootstrap.ts';
 import type { CheckpointReader, CheckpointReaderDeps } from './checkpoint-reader.ts';
 
 const SECTIONS: readonly string[] = Object.values(StateSection);

@@ -1,7 +1,7 @@
 import type { ChunkName, Cursor, Index, SnapshotStore } from '@smalti/core';
 import type { Steps } from '@smalti/core/steps';
-import type { GenesisEntry } from '../founding/bootstrap.ts';
-import type { Driver } from '../group/driver.ts';
+import type { GenesisEntry } from '../bootstrap/bootstrap.ts';
+import type { Driver } from '../driver/driver.ts';
 import { CheckpointReader } from './checkpoint-reader.ts';
 import { type ChunkCheckDeps, findLostChunks } from './chunk-check.ts';
 import {

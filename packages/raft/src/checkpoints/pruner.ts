@@ -1,6 +1,6 @@
 import type { GroupLog, Index } from '@smalti/core';
-import type { GroupContext } from '../group/context.ts';
-import type { Driver } from '../group/driver.ts';
+import type { GroupContext } from '../context/context.ts';
+import type { Driver } from '../driver/driver.ts';
 import type { KeptCheckpoints } from './kept-checkpoints.ts';
 
 /** The dependencies of the pruner. */

@@ -18,7 +18,7 @@ import {
 } from '@smalti/core';
 import { call, run, type Steps } from '@smalti/core/steps';
 import { configurationOf } from '../engine/log/log.ts';
-import { type GenesisEntry, openGenesisEntry } from '../founding/bootstrap.ts';
+import { type GenesisEntry, openGenesisEntry } from '../bootstrap/bootstrap.ts';
 import { CheckpointReader } from './checkpoint-reader.ts';
 import {
   canReplayFromStart,

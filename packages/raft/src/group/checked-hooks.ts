@@ -15,7 +15,7 @@ import { checkedPreparer, type ReportMistake } from '../calls/checked-preparer.t
 import { reasonOf } from '../catch-up/errors.ts';
 import type { MemberChange } from '../engine/membership/membership.ts';
 import type { MembershipPolicy } from '../members/policy.ts';
-import type { RuntimeOptions } from './runtime-options.ts';
+import type { RuntimeOptions } from '../context/runtime-options.ts';
 
 type Hooks = Pick<RuntimeOptions, 'preparer' | 'policy' | 'checkJoiner' | 'ordered' | 'bootstrapWarning'>;
 

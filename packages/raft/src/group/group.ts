@@ -31,10 +31,10 @@ import { Handle } from '../calls/handle.ts';
 import { checkedId, type RequestKind, type Settle } from '../calls/request.ts';
 import type { Members } from '../members/members.ts';
 import { eventStream } from '../status/events.ts';
-import { statusOf } from '../status/status.ts';
+import { statusOf } from './status.ts';
 import { GroupWhen } from '../status/when.ts';
 import type { GroupRuntime } from './runtime.ts';
-import { settled } from './settled.ts';
+import { settled } from '../async/await-callback.ts';
 
 /** The error codes that mean that a command's outcome is known, although it has no result. */
 const KNOWN: ReadonlySet<ErrorCode> = new Set(['REJECTED', 'COMMAND_SKIPPED', 'REPLY_GONE']);

@@ -38,12 +38,12 @@ import type { CommandResult, Request } from '../calls/request.ts';
 import { discard, type InitialState, type Loaded } from '../checkpoints/load.ts';
 import { leadIn } from '../engine/time/calendar.ts';
 import { jumpIn } from '../engine/time/time-jumps.ts';
-import type { Driver } from '../group/driver.ts';
-import { resultsFor } from './handed-out.ts';
+import type { Driver } from '../driver/driver.ts';
+import { resultsFor } from './result-copies.ts';
 import { applyAll, installChecked } from './machine-calls.ts';
 import { type Part, RunAssembly } from './run-assembly.ts';
 import type { SkipAt, SkipsInLog } from './skips-in-log.ts';
-import { VersionInForce } from './version-in-force.ts';
+import { VersionInForce } from './active-version.ts';
 import type { Watches } from './watches.ts';
 
 /** The time limit for applying per event loop turn, in milliseconds, and the maximum bytes of entries read at once. */

@@ -16,7 +16,7 @@ import {
   sameCursor,
   sameEntry,
 } from '@smalti/core';
-import type { Consensus } from '../group/context.ts';
+import type { Consensus } from '../context/context.ts';
 
 /** The number of bytes of log entries to read in one batch. */
 const READ_BYTES = 1024 * 1024;

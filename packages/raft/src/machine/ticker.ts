@@ -7,7 +7,7 @@ import {
   type Timer,
 } from '@smalti/core';
 import { leadPayload } from '../engine/time/calendar.ts';
-import type { GroupContext } from '../group/context.ts';
+import type { GroupContext } from '../context/context.ts';
 
 /** The minimum interval between tick entries, in milliseconds. It does not apply to a tick that a read is waiting for. */
 const TICK_GAP_MS = 25;

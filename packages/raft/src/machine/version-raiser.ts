@@ -7,10 +7,10 @@ import {
   membersOf,
   type Term,
 } from '@smalti/core';
-import type { Reports } from '../checkpoints/reports.ts';
-import type { GroupContext } from '../group/context.ts';
-import type { Retry } from '../group/retry.ts';
-import type { VersionInForce } from './version-in-force.ts';
+import type { Reports } from '../members/member-reports.ts';
+import type { GroupContext } from '../context/context.ts';
+import type { Retry } from '../async/retry.ts';
+import type { VersionInForce } from './active-version.ts';
 
 /** The services that {@link VersionRaiser} needs from its group. */
 type RaiserContext = Pick<GroupContext, 'self' | 'consensus' | 'applied' | 'propose' | 'note'>;

@@ -17,9 +17,9 @@ import {
 } from '../engine/membership/membership.ts';
 import { hasQuorum, isVoter } from '../engine/state/quorum.ts';
 import type { EngineView } from '../engine/view.ts';
-import type { GroupContext } from '../group/context.ts';
-import { Retry } from '../group/retry.ts';
-import type { RuntimeOptions } from '../group/runtime-options.ts';
+import type { GroupContext } from '../context/context.ts';
+import { Retry } from '../async/retry.ts';
+import type { RuntimeOptions } from '../context/runtime-options.ts';
 import { voteRank } from './policy.ts';
 import { isCaughtUp, type MemberFacts } from './policy-runner.ts';
 import type { Presences } from './presences.ts';

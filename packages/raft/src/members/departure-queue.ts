@@ -2,7 +2,7 @@ import type { Index, MemberKey } from '@smalti/core';
 import type { ChangeRefusal } from '../engine/membership/membership.ts';
 import { isVoter } from '../engine/state/quorum.ts';
 import type { EngineView } from '../engine/view.ts';
-import type { GroupContext } from '../group/context.ts';
+import type { GroupContext } from '../context/context.ts';
 import type { ChangePlanner, Retirement } from './change-planner.ts';
 import type { MemberFacts } from './policy-runner.ts';
 

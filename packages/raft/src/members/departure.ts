@@ -9,9 +9,9 @@ import {
 import { callError } from '../api/errors.ts';
 import { hasQuorum, isObserver, isVoter, votersOf } from '../engine/state/quorum.ts';
 import { closeLimitMs, closeStallMs, voterCloseStallMs } from '../engine/timing.ts';
-import type { GroupContext } from '../group/context.ts';
-import { Retry } from '../group/retry.ts';
-import type { RuntimeOptions } from '../group/runtime-options.ts';
+import type { GroupContext } from '../context/context.ts';
+import { Retry } from '../async/retry.ts';
+import type { RuntimeOptions } from '../context/runtime-options.ts';
 import { hasSpareVoter } from './change-planner.ts';
 import type { MemberRequests } from './member-requests.ts';
 import type { LeaveOptions } from './members.ts';

@@ -1,9 +1,9 @@
 import { type Bond, keyOf, membersOf, type PeerId, SmaltiError } from '@smalti/core';
 import { type GroupMessage, MAX_QUESTION_BYTES } from '@smalti/wire';
 import type { Answerer, GroupQuestions } from '../api/questions.ts';
-import type { Bonds } from '../group/bonds.ts';
-import type { GroupContext } from '../group/context.ts';
-import type { PeerWire } from '../group/peer-wire.ts';
+import type { Bonds } from '../peers/bonds.ts';
+import type { GroupContext } from '../context/context.ts';
+import type { PeerWire } from '../peers/peer-wire.ts';
 
 /** The first group protocol version that supports application-defined questions between members. */
 const QUESTIONS_SINCE = 2;

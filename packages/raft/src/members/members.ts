@@ -18,7 +18,7 @@ import type { AdminOperation, AdminOperationOptions } from '../api/admin-operati
 import type { CallOptions } from '../api/options.ts';
 import { checkCallOptions } from '../api/wait-for.ts';
 import type { MemberChange } from '../engine/membership/membership.ts';
-import type { GroupContext } from '../group/context.ts';
+import type { GroupContext } from '../context/context.ts';
 import type { MemberRequests } from './member-requests.ts';
 import { type AuditCallback, describeChanges, runAudited } from './run-audited.ts';
 import { checkVoters } from './voter-count.ts';

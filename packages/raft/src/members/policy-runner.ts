@@ -2,7 +2,7 @@ import { type Index, keyOf, type MemberKey, memberId, membersOf, type Timer } fr
 import type { ChangeRefusal, MemberChange } from '../engine/membership/membership.ts';
 import { isVoter } from '../engine/state/quorum.ts';
 import type { EngineView, PeerView } from '../engine/view.ts';
-import type { GroupContext } from '../group/context.ts';
+import type { GroupContext } from '../context/context.ts';
 import type { MembershipPolicy, MemberView } from './policy.ts';
 import { type AuditCallback, describeChanges } from './run-audited.ts';
 

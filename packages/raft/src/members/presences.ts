@@ -1,8 +1,8 @@
 import { type Bond, keyOf, type MemberKey, membersOf } from '@smalti/core';
 import type { Presence } from '@smalti/wire';
-import { type Bonds, keyOfBond } from '../group/bonds.ts';
-import type { GroupContext } from '../group/context.ts';
-import { Retry } from '../group/retry.ts';
+import { type Bonds, keyOfBond } from '../peers/bonds.ts';
+import type { GroupContext } from '../context/context.ts';
+import { Retry } from '../async/retry.ts';
 
 /**
  * The first group protocol version that supports presence messages. From this version on, nodes can also decode the extension field of a

@@ -12,7 +12,7 @@ import {
   sameEntry,
   toIndex,
 } from '@smalti/core';
-import { settled } from '../group/settled.ts';
+import { settled } from '../async/await-callback.ts';
 import { Translator } from './translator.ts';
 
 /** Committed entries of an old cluster that follow one of its checkpoints. */

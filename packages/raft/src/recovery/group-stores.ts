@@ -8,7 +8,7 @@ import {
   SmaltiError,
   type SnapshotStore,
 } from '@smalti/core';
-import { settled } from '../group/settled.ts';
+import { settled } from '../async/await-callback.ts';
 
 /** The number of chunks read in one batch. Together with the maximum chunk size, it bounds memory use. */
 const CHUNKS_PER_READ = 64;

@@ -20,8 +20,8 @@ import {
   type Term,
 } from '@smalti/core';
 import { configurationOf } from '../engine/log/log.ts';
-import { openGenesisEntry } from '../founding/bootstrap.ts';
-import { settled } from '../group/settled.ts';
+import { openGenesisEntry } from '../bootstrap/bootstrap.ts';
+import { settled } from '../async/await-callback.ts';
 import { chunksBelow, type GroupStores } from './group-stores.ts';
 
 /** Describes the data that one surviving replica has of a group. */

@@ -13,7 +13,7 @@ import {
   SmaltiError,
   sameEntry,
 } from '@smalti/core';
-import { settled } from '../group/settled.ts';
+import { settled } from '../async/await-callback.ts';
 
 /** The entry kinds that concern only the old cluster: its membership and its checkpoint agreement. */
 const LEFT_BEHIND: ReadonlySet<EntryKind> = new Set([

@@ -1,6 +1,6 @@
 import type { Clock } from '@smalti/core';
 import type { StallStatus } from '../api/status.ts';
-import { Retry } from '../group/retry.ts';
+import { Retry } from '../async/retry.ts';
 
 /** Work is stalled after this many samples in a row without progress. */
 const STALL_SAMPLES = 10;

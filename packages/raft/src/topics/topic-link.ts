@@ -1,7 +1,7 @@
 import type { Bond } from '@smalti/core';
 import type { TopicBatch, TopicCount, TopicMessage } from '@smalti/wire';
 import type { TopicInterest, TopicMessageId, TopicPeer } from '../api/topics.ts';
-import type { PeerWire } from '../group/peer-wire.ts';
+import type { PeerWire } from '../peers/peer-wire.ts';
 
 /** The encoding of one message or subscriber count takes at most this many bytes besides its name and payload. */
 export const ITEM_BYTES = 32;

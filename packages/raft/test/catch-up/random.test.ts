@@ -1,7 +1,7 @@
 import { cursor, type Index, SmaltiError } from '@smalti/core';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { encodeFed } from '../../src/catch-up/fed-payload.ts';
+import { encodeFed } from '../../src/catch-up/sync-entry-payload.ts';
 import { entriesOf, type FakeEngineSession } from './support/engine-session.ts';
 import { Scripted, type SessionCx } from './support/strategy.ts';
 import { codeOf, peer, World } from './support/world.ts';

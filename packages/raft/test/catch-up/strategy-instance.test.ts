@@ -1,6 +1,6 @@
 import { Simulation } from '@smalti/simulator';
 import { expect, it } from 'vitest';
-import { Gate } from '../../src/catch-up/gate.ts';
+import { Gate } from '../../src/catch-up/reentrancy-guard.ts';
 import { StrategyInstance } from '../../src/catch-up/strategy-instance.ts';
 
 it('a strategy that ends during a callback is not polled afterwards', () => {

@@ -1,6 +1,6 @@
 import { cursor, type Index } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
-import { encodeFed } from '../../src/catch-up/fed-payload.ts';
+import { encodeFed } from '../../src/catch-up/sync-entry-payload.ts';
 import { entriesOf } from './support/engine-session.ts';
 import { type ProviderCx, Scripted } from './support/strategy.ts';
 import { codeOf, peer, World } from './support/world.ts';

@@ -11,7 +11,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Agreement, verdictOf } from '../../src/checkpoints/agreement.ts';
 import { REQUEST_GAP_MS } from '../../src/checkpoints/marker-policy.ts';
-import { BLANK } from '../../src/group/context.ts';
+import { BLANK } from '../../src/context/context.ts';
 import { configuration, key, namesOf } from '../engine/support/members.ts';
 
 const NAMES = namesOf(7);

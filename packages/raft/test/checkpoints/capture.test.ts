@@ -9,7 +9,7 @@ import {
 import { Simulation, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import type { Captured } from '../../src/checkpoints/capture.ts';
-import { Applying, Script } from '../group/support/applying.ts';
+import { Applying, Script } from '../machine/support/applier-harness.ts';
 
 function rootOf({ checkpoint }: Captured, stepBytes = 64 * 1024): ChunkName {
   const cutter = new CheckpointCutter(checkpoint);

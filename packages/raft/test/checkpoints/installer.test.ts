@@ -17,9 +17,9 @@ import { describe, expect, it } from 'vitest';
 import { HandleCalls } from '../../src/calls/handle-calls.ts';
 import type { Request, RequestKind } from '../../src/calls/request.ts';
 import { Installer } from '../../src/checkpoints/installer.ts';
-import { Applying, keyNumber, Script } from '../group/support/applying.ts';
-import { FakeChunkStore } from '../group/support/fake-chunk-store.ts';
-import { ListMachine } from '../group/support/list-machine.ts';
+import { Applying, keyNumber, Script } from '../machine/support/applier-harness.ts';
+import { FakeChunkStore } from './support/fake-chunk-store.ts';
+import { ListMachine } from '../machine/support/list-machine.ts';
 
 const EPOCH = 3;
 

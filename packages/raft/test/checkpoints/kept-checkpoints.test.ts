@@ -2,7 +2,7 @@ import { type ChunkName, cursor, type Manifest } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
 import { expect, it } from 'vitest';
 import { KeptCheckpoints } from '../../src/checkpoints/kept-checkpoints.ts';
-import { FakeChunkStore } from '../group/support/fake-chunk-store.ts';
+import { FakeChunkStore } from './support/fake-chunk-store.ts';
 
 const [OWN, AGREED] = ['a', 'b'].map((digit) => digit.repeat(64)) as [ChunkName, ChunkName];
 

@@ -1,7 +1,7 @@
 import { type Cursor, cursor, type SmaltiError } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import { Quarantine } from '../../src/checkpoints/quarantine.ts';
-import { BLANK } from '../../src/group/context.ts';
+import { BLANK } from '../../src/context/context.ts';
 import { chunkName } from '../catch-up/support/snapshots.ts';
 
 function setup(span: number, refusals: (string | null)[] = []) {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Bench, heartbeat } from './support/bench.ts';
+import { Bench, heartbeat } from './support/engine-harness.ts';
 import { key, TIMING } from './support/members.ts';
 
 /** Fires each deadline exactly when it is due, and checks that it has then passed. */

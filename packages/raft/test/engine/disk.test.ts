@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { ack, append, at, Bench, heartbeat, messages, persists } from './support/bench.ts';
+import { ack, append, at, Bench, heartbeat, messages, persists } from './support/engine-harness.ts';
 import { Cluster } from './support/cluster.ts';
 import { command, shapeOf, TIMING } from './support/members.ts';
 

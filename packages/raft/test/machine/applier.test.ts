@@ -9,7 +9,7 @@ import {
 } from '@smalti/core';
 import { Simulation, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
-import { Applying, Script } from '../group/support/applying.ts';
+import { Applying, Script } from './support/applier-harness.ts';
 
 it('an entry with a flipped bit in the store is not applied, and stops the node', async () => {
   const script = new Script(simHasher);

@@ -9,9 +9,9 @@ import {
 import { Simulation, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import type { Settlement } from '../../src/calls/request.ts';
-import { answerFor, resultsFor } from '../../src/machine/handed-out.ts';
-import { Applying, keyNumber, Script } from '../group/support/applying.ts';
-import { ListMachine } from '../group/support/list-machine.ts';
+import { answerFor, resultsFor } from '../../src/machine/result-copies.ts';
+import { Applying, keyNumber, Script } from './support/applier-harness.ts';
+import { ListMachine } from './support/list-machine.ts';
 
 interface Outcome {
   readonly error: SmaltiError | null;

@@ -16,7 +16,7 @@ import {
 import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { SkipsInLog } from '../../src/machine/skips-in-log.ts';
-import { Script } from '../group/support/applying.ts';
+import { Script } from './support/applier-harness.ts';
 
 /** A log and the record of its skip entries. */
 class World {

@@ -1,7 +1,7 @@
 import type { Entry, Index, Term } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
 import { expect, it, vi } from 'vitest';
-import { BLANK } from '../../src/group/context.ts';
+import { BLANK } from '../../src/context/context.ts';
 import { Ticker } from '../../src/machine/ticker.ts';
 
 it('a machine that throws in nextDeadline is not asked again, even from the failure callback', () => {

@@ -11,9 +11,9 @@ import {
 } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
-import { Reports } from '../../src/checkpoints/reports.ts';
-import { BLANK } from '../../src/group/context.ts';
-import { Retry } from '../../src/group/retry.ts';
+import { Reports } from '../../src/members/member-reports.ts';
+import { BLANK } from '../../src/context/context.ts';
+import { Retry } from '../../src/async/retry.ts';
 import { VersionRaiser } from '../../src/machine/version-raiser.ts';
 import { configuration, key } from '../engine/support/members.ts';
 

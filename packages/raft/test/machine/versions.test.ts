@@ -7,8 +7,8 @@ import {
 } from '@smalti/core';
 import { Simulation, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
-import { checkVersions } from '../../src/machine/version-in-force.ts';
-import { Applying, Script } from '../group/support/applying.ts';
+import { checkVersions } from '../../src/machine/active-version.ts';
+import { Applying, Script } from './support/applier-harness.ts';
 
 /** Applies a script to a state machine that supports the given versions. */
 async function applied(script: Script, versions: { version?: number; oldestVersion?: number } = {}) {

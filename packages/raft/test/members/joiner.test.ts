@@ -2,7 +2,7 @@ import { type Index, type MemberKey, SmaltiError, type Transport } from '@smalti
 import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import type { EngineView } from '../../src/engine/view.ts';
-import { BLANK } from '../../src/group/context.ts';
+import { BLANK } from '../../src/context/context.ts';
 import { Joiner } from '../../src/members/joiner.ts';
 import type { MemberRequest } from '../../src/members/member-requests.ts';
 import { configuration, key, member } from '../engine/support/members.ts';

@@ -9,7 +9,7 @@ import {
 } from '@smalti/core';
 import type { GroupMessage, Memory } from '@smalti/wire';
 import { expect, it } from 'vitest';
-import { BLANK } from '../../src/group/context.ts';
+import { BLANK } from '../../src/context/context.ts';
 import { MemberMemory } from '../../src/members/member-memory.ts';
 
 const MINUTE = 60_000;

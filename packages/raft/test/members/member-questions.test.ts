@@ -1,7 +1,7 @@
 import { type Bond, type MemberKey, toPeerId } from '@smalti/core';
 import type { GroupMessage } from '@smalti/wire';
 import { beforeEach, expect, it } from 'vitest';
-import { BLANK } from '../../src/group/context.ts';
+import { BLANK } from '../../src/context/context.ts';
 import { MemberQuestions } from '../../src/members/member-questions.ts';
 import { key, member } from '../engine/support/members.ts';
 

@@ -2,7 +2,7 @@ import { type Index, type MemberKey, SmaltiError } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
 import type { GroupMessage } from '@smalti/wire';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { BLANK } from '../../src/group/context.ts';
+import { BLANK } from '../../src/context/context.ts';
 import { DepartureQueue } from '../../src/members/departure-queue.ts';
 import { bodyOfChange } from '../../src/members/member-codec.ts';
 import { MemberRequests } from '../../src/members/member-requests.ts';

@@ -2,8 +2,8 @@ import { type Index, type MemberKey, SmaltiError, type Term } from '@smalti/core
 import { Simulation } from '@smalti/simulator';
 import type { GroupMessage } from '@smalti/wire';
 import { expect, it } from 'vitest';
-import { Bonds } from '../../src/group/bonds.ts';
-import { BLANK } from '../../src/group/context.ts';
+import { Bonds } from '../../src/peers/bonds.ts';
+import { BLANK } from '../../src/context/context.ts';
 import { Dialer } from '../../src/members/dialer.ts';
 import { Membership } from '../../src/members/membership.ts';
 import { PolicyRunner } from '../../src/members/policy-runner.ts';

@@ -3,7 +3,7 @@ import { Simulation } from '@smalti/simulator';
 import { expect, it } from 'vitest';
 import type { AdminOperation } from '../../src/api/admin-operations.ts';
 import type { EngineView } from '../../src/engine/view.ts';
-import { BLANK } from '../../src/group/context.ts';
+import { BLANK } from '../../src/context/context.ts';
 import { ChangePlanner } from '../../src/members/change-planner.ts';
 import { bodyOfChange } from '../../src/members/member-codec.ts';
 import { MemberRequests } from '../../src/members/member-requests.ts';

@@ -30,7 +30,7 @@ import {
 } from '@smalti/core';
 import { Simulation, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
-import { openGenesisEntry } from '../../src/founding/bootstrap.ts';
+import { openGenesisEntry } from '../../src/bootstrap/bootstrap.ts';
 import {
   bootstrapFromSurvivor,
   type Founder,
@@ -38,9 +38,9 @@ import {
   type SurvivingReplica,
 } from '../../src/index.ts';
 import { loadCheckpoint } from '../checkpoints/support/load-checkpoint.ts';
-import { Applying, CLUSTER, GROUP, Script } from '../group/support/applying.ts';
-import { FakeChunkStore, memoryLog } from '../group/support/fake-chunk-store.ts';
-import { ListMachine } from '../group/support/list-machine.ts';
+import { Applying, CLUSTER, GROUP, Script } from '../machine/support/applier-harness.ts';
+import { FakeChunkStore, memoryLog } from '../checkpoints/support/fake-chunk-store.ts';
+import { ListMachine } from '../machine/support/list-machine.ts';
 
 const FOUNDER: Founder = {
   cluster: toClusterId('d4'.repeat(16)),

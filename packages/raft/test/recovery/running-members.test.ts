@@ -14,7 +14,7 @@ import {
 import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { findRunning } from '../../src/index.ts';
-import { CLUSTER, GROUP } from '../group/support/applying.ts';
+import { CLUSTER, GROUP } from '../machine/support/applier-harness.ts';
 
 const configuration: Configuration = {
   voters: ['n1', 'n2', 'n3'].map((id, i) => ({

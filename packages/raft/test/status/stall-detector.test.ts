@@ -1,6 +1,6 @@
 import { Simulation } from '@smalti/simulator';
 import { expect, it } from 'vitest';
-import { ReplicaWork } from '../../src/status/replica-work.ts';
+import { ReplicaWork } from '../../src/group/replica-work.ts';
 import { StallDetector } from '../../src/status/stall-detector.ts';
 
 function idleReplica() {

@@ -1,7 +1,7 @@
 import { type Bug, foundBy } from '@smalti/simulation/bug';
 import type { ScenarioName } from './scenarios.ts';
 
-const BOOTSTRAP = 'packages/raft/src/founding/discovery-bootstrap.ts';
+const BOOTSTRAP = 'packages/raft/src/bootstrap/discovery-bootstrap.ts';
 
 const scenario = (name: ScenarioName) => async (seed: number) =>
   (await import('./scenarios.ts')).run(name, seed);
@@ -28,7 +28,7 @@ export const BUGS: readonly Bug[] = [
             replace: 'if (bond.protocol >= ACCEPTED_SINCE) return false;',
           },
           {
-            file: 'packages/raft/src/founding/own-cluster.ts',
+            file: 'packages/raft/src/bootstrap/own-cluster.ts',
             find: 'min: this.#oldestProtocol,',
             replace: 'min: OLDEST_GROUP_PROTOCOL,',
           },
@@ -189,7 +189,7 @@ export const BUGS: readonly Bug[] = [
     {
       'inbound-refusal-suspends': {
         what: 'Any node of another cluster that dials in suspends a sole voter',
-        file: 'packages/raft/src/founding/foreign-peers.ts',
+        file: 'packages/raft/src/bootstrap/foreign-peers.ts',
         find: '    if (!this.#addresses.includes(refusal.address)) return;\n    this.#refusals.set(refusal.address, refusal);',
         replace: "    this.#refusals.set(this.#addresses[0] ?? '', refusal);",
       },

@@ -34,7 +34,7 @@ export const BUGS: readonly Bug[] = [
       seed: 2,
     },
   }),
-  ...foundBy('packages/raft/test/calls/ways-to-the-log.test.ts', /is not overtaken|has an unknown outcome/, {
+  ...foundBy('packages/raft/test/calls/command-pipeline.test.ts', /is not overtaken|has an unknown outcome/, {
     'refusal-ignores-copies': {
       what: 'A refused command counts as not applied, although an earlier leader may have logged it',
       marks: { 'refused-outcome': "'not-applied'" },

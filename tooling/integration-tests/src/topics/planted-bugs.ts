@@ -65,7 +65,7 @@ export const BUGS: readonly Bug[] = [
         replace: 'wire.sendControl(',
         also: [
           {
-            file: 'packages/raft/src/group/arrivals.ts',
+            file: 'packages/raft/src/group/message-router.ts',
             find: "(body.type === 'sync' || body.type === 'topic-batch')",
             replace: "(body.type === 'sync')",
           },

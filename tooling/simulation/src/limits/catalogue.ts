@@ -78,14 +78,14 @@ export const LIMITS: Limits = {
   ],
   'raft/reads': [{ name: 'SWEEP_THRESHOLD', values: [1, 32] }],
   'raft/bootstrap': [{ name: 'RETRY_DELAY_MS', values: [50, 300] }],
-  'raft/endings': [{ name: 'POLL_INTERVAL_MS', values: [1, 50] }],
+  'raft/shutdown': [{ name: 'POLL_INTERVAL_MS', values: [1, 50] }],
   'raft/driver': [
     { name: 'PROBE_MS', values: [50, 300] },
     { name: 'PROBE_BYTES', values: [512, 8_192] },
     { name: 'QUIET_TIMEOUTS', values: [1, 2] },
   ],
   'raft/bonds': [{ name: 'MAX_REFUSALS', values: [1, 4] }],
-  'raft/age': [{ name: 'MAX_PENDING_BOUNDS', values: [1, 8] }],
+  'raft/staleness': [{ name: 'MAX_PENDING_BOUNDS', values: [1, 8] }],
   'raft/clock-watch': [
     { name: 'FAR_MS', values: [100, 1_000] },
     { name: 'CHECK_INTERVAL_MS', values: [100] },
@@ -106,7 +106,7 @@ export const LIMITS: Limits = {
   'raft/installer': [{ name: 'LEASE_MS', values: [2_000, 10_000] }],
   'raft/kept-checkpoints': [{ name: 'RETRY_DELAY_MS', values: [100, 1_000] }],
   'raft/incoming-chunks': [{ name: 'HELD_BYTES', values: [1_000, 100_000] }],
-  'raft/cutting': [
+  'raft/checkpoint-writer': [
     { name: 'BATCH_BYTES', values: [1_000, 16_000] },
     { name: 'STEP_BYTES', values: [64, 512] },
     { name: 'TURN_BYTES', values: [256, 4_096] },

@@ -849,7 +849,7 @@ export const BUGS: readonly Bug[] = [
     },
     'checkpoint-keeps-lease': {
       what: 'A checkpoint that has been stored keeps its chunks leased',
-      file: 'packages/raft/src/checkpoints/cutting.ts',
+      file: 'packages/raft/src/checkpoints/checkpoint-writer.ts',
       find: '    job.lease?.release();\n    job.captured.release();',
       replace: '    job.captured.release();',
       symptom: /^nothing-is-left:.* a checkpoint lease/,

@@ -31,7 +31,7 @@ export const BUGS = [
     'renamed-variable': { what: 'The change is outdated', ...MAJORITY, replace: 'voters / 2;', symptom: /./ },
     'renamed-method': { what: 'The change is outdated', ...MAJORITY, replace: 'count.half();', symptom: /./ },
   }),
-  ...foundBy('packages/raft/test/engine/quorum.test.ts', /./, {
+  ...foundBy('packages/raft/test/engine/state/quorum.test.ts', /./, {
     'failed-test': { what: 'Half of the voters are a quorum', ...HALF },
     'unloadable-test': { what: 'The module throws as it loads', ...UNLOADABLE },
     'other-test': { what: 'The symptom selects no test', ...HALF, symptom: /no such test/ },

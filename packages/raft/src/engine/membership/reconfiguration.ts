@@ -25,7 +25,7 @@ import {
   sameMembership,
   targetOf,
 } from './membership.ts';
-import { outdated } from './own-request.ts';
+import { outdated } from './join-request.ts';
 
 /*
  * Membership changes through the log (Raft §6, Thesis §4). A change of voters goes through a joint configuration, which the leader

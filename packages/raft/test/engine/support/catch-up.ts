@@ -1,7 +1,7 @@
 import type { Anchor, Cursor, Index, Term, TermStart } from '@smalti/core';
 import type { Effect } from '../../../src/engine/io.ts';
 import type { CatchUp, Message } from '../../../src/engine/messages.ts';
-import { at } from './bench.ts';
+import { at } from './engine-harness.ts';
 import { configuration, logOf } from './members.ts';
 
 const voters = configuration(['a', 'b', 'c']);

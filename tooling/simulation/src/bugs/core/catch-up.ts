@@ -41,7 +41,7 @@ export const CATCH_UP: readonly Bug[] = [
     },
   ),
   ...foundBy(
-    'packages/raft/test/engine/replication.test.ts',
+    'packages/raft/test/engine/replication/replication.test.ts',
     /makes every log of Raft’s figure 7 match the leader’s/,
     {
       'asked-once-where-it-joins': {
@@ -52,7 +52,7 @@ export const CATCH_UP: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy('packages/raft/test/engine/catch-up.test.ts', /holds elections during a session/, {
+  ...foundBy('packages/raft/test/engine/sync-session/catch-up.test.ts', /holds elections during a session/, {
     'silent-while-syncing': {
       what: 'H11: A node starts no election during a sync session, or after one',
       file: 'packages/raft/src/engine/elections/election.ts',
@@ -85,7 +85,7 @@ export const CATCH_UP: readonly Bug[] = [
     },
   ),
   ...foundBy(
-    'packages/raft/test/engine/catch-up.test.ts',
+    'packages/raft/test/engine/sync-session/catch-up.test.ts',
     /buffers the leader’s entries only up to its limit/,
     {
       'keeps-whatever-comes': {
@@ -103,7 +103,7 @@ export const CATCH_UP: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy('packages/raft/test/engine/catch-up.test.ts', /refuses genuine entries of a deposed leader/, {
+  ...foundBy('packages/raft/test/engine/sync-session/catch-up.test.ts', /refuses genuine entries of a deposed leader/, {
     'terms-not-looked-up': {
       what: "H44: A session's entries are accepted without checking the leader's term table",
       file: 'packages/raft/src/engine/sync-session/session-requests.ts',

@@ -128,7 +128,7 @@ export const CHECKPOINTS: readonly Bug[] = [
     },
   }),
   ...foundBy(
-    'packages/raft/test/checkpoints/cutting.test.ts',
+    'packages/raft/test/checkpoints/checkpoint-writer.test.ts',
     /waits for space on a full disk, without harm/,
     {
       'batch-reused-in-flight': {
@@ -179,7 +179,7 @@ export const CHECKPOINTS: readonly Bug[] = [
     },
   ),
   ...foundBy(
-    'packages/raft/test/engine/repairs.test.ts',
+    'packages/raft/test/engine/sync-session/repairs.test.ts',
     /a node that missed the whole log catches up by a checkpoint/,
     {
       'pruned-to-the-commit': {
@@ -240,22 +240,22 @@ export const CHECKPOINTS: readonly Bug[] = [
     },
   ),
   ...foundBy(
-    'packages/raft/test/checkpoints/reports.test.ts',
+    'packages/raft/test/members/member-reports.test.ts',
     /is sent to each leader once per term, and again over a new bond/,
     {
       'reported-once': {
         what: 'H46: A report is sent only once, even if it is lost or the leader changes',
-        file: 'packages/raft/src/checkpoints/reports.ts',
+        file: 'packages/raft/src/members/member-reports.ts',
         find: '    if (leader !== this.#to || term !== this.#term) this.#lastSent = null;\n',
         replace: '',
         also: [
           {
-            file: 'packages/raft/src/checkpoints/reports.ts',
+            file: 'packages/raft/src/members/member-reports.ts',
             find: '    if (isSame(this.#lastSent, report) && (!lasts || now < this.#next)) {\n      return lasts ? this.#next - now : Number.POSITIVE_INFINITY;',
             replace: '    if (isSame(this.#lastSent, report)) {\n      return Number.POSITIVE_INFINITY;',
           },
           {
-            file: 'packages/raft/src/checkpoints/reports.ts',
+            file: 'packages/raft/src/members/member-reports.ts',
             find: '    if (member === this.#to) this.#lastSent = null;',
             replace: '    void member;',
           },

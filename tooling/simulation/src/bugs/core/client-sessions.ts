@@ -61,7 +61,7 @@ export const CLIENT_SESSIONS: readonly Bug[] = [
     },
   }),
   ...foundBy(
-    'packages/raft/test/calls/ways-to-the-log.test.ts',
+    'packages/raft/test/calls/command-pipeline.test.ts',
     /can replace a command, and a rejected one only consumes its number/,
     {
       'given-up-without-a-fill': {
@@ -73,7 +73,7 @@ export const CLIENT_SESSIONS: readonly Bug[] = [
     },
   ),
   ...foundBy(
-    'packages/raft/test/calls/ways-to-the-log.test.ts',
+    'packages/raft/test/calls/command-pipeline.test.ts',
     /keeps waiting if it reaches the log before the command that opens its session/,
     {
       'forgotten-though-it-may-begin': {

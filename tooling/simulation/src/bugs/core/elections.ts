@@ -63,7 +63,7 @@ export const ELECTIONS: readonly Bug[] = [
     'goes-on-with-a-copy': {
       what: 'H35: A node continues although a peer has reported that its directory is a copy of one in use',
       seed: 4,
-      file: 'packages/raft/src/group/arrivals.ts',
+      file: 'packages/raft/src/group/message-router.ts',
       find: "    if (reason.code === 'ALREADY_BONDED' && bonds.get(key) === undefined)",
       replace: "    if (reason.code === 'ALREADY_BONDED' && bonds.get(key) === null)",
     },
@@ -81,7 +81,7 @@ export const ELECTIONS: readonly Bug[] = [
     'everybody-founds': {
       what: 'H5: Nodes that may bootstrap do not check which has the lowest id',
       seed: 4,
-      file: 'packages/raft/src/founding/founding.ts',
+      file: 'packages/raft/src/bootstrap/bootstrap-decision.ts',
       find: '  if (first === mine) return',
       replace: '  if (able.includes(mine)) return',
     },
@@ -99,7 +99,7 @@ export const ELECTIONS: readonly Bug[] = [
     },
   ),
   ...foundBy(
-    'packages/raft/test/engine/election.test.ts',
+    'packages/raft/test/engine/elections/election.test.ts',
     /grant one vote per term, first come first served, and repeat that vote/,
     {
       'votes-twice': {
@@ -110,7 +110,7 @@ export const ELECTIONS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy('packages/raft/test/engine/election.test.ts', /refuse candidates whose log is behind/, {
+  ...foundBy('packages/raft/test/engine/elections/election.test.ts', /refuse candidates whose log is behind/, {
     'votes-for-anybody': {
       what: "Raft §5.4.1: A vote ignores whether the candidate's log is up to date",
       file: 'packages/raft/src/engine/elections/election.ts',
@@ -124,7 +124,7 @@ export const ELECTIONS: readonly Bug[] = [
       replace: '  return last.index >= ours.index;',
     },
   }),
-  ...foundBy('packages/raft/test/engine/doubt.test.ts', /one damaged tail with the other holder down/, {
+  ...foundBy('packages/raft/test/engine/elections/doubt.test.ts', /one damaged tail with the other holder down/, {
     'doubt-is-forgotten': {
       what: 'H42: The vote of a node that may have lost entries counts like any other',
       file: 'packages/raft/src/engine/elections/election.ts',
@@ -132,7 +132,7 @@ export const ELECTIONS: readonly Bug[] = [
       replace: "message.granted ? 'granted' : 'refused'",
     },
   }),
-  ...foundBy('packages/raft/test/engine/election.test.ts', /came back under its old id without its disk/, {
+  ...foundBy('packages/raft/test/engine/elections/election.test.ts', /came back under its old id without its disk/, {
     'wiped-disk-counts': {
       what: 'H5: A node that lost its disk counts as its old incarnation',
       file: 'packages/core/src/vocabulary/ids.ts',
@@ -141,19 +141,19 @@ export const ELECTIONS: readonly Bug[] = [
     },
   }),
   ...foundBy(
-    'packages/raft/test/marks/directory-marks.test.ts',
+    'packages/raft/test/rollback/rollback-detector.test.ts',
     /starts in doubt if the rollback was already known/,
     {
       'marks-compared-by-number': {
         what: 'H48: A directory that lacks a mark which a peer remembers is treated as intact',
-        file: 'packages/raft/src/marks/directory-marks.ts',
+        file: 'packages/raft/src/rollback/rollback-detector.ts',
         find: '    return !own.some((mark) => mark.number === number && mark.nonce === nonce);',
         replace: '    return !own.some((mark) => mark.number <= number);',
       },
     },
   ),
   ...foundBy(
-    'packages/raft/test/engine/doubt.test.ts',
+    'packages/raft/test/engine/elections/doubt.test.ts',
     /sends no more undoubted votes, not even one that is waiting for the disk/,
     {
       'votes-without-its-past': {
@@ -165,17 +165,17 @@ export const ELECTIONS: readonly Bug[] = [
     },
   ),
   ...foundBy(
-    'packages/raft/test/founding/bootstrap.test.ts',
+    'packages/raft/test/bootstrap/bootstrap.test.ts',
     /does not bootstrap if a member reaches it first, since its disk may be missing/,
     {
       'founds-beside-a-member': {
         what: 'H5: The only node with the bootstrap option bootstraps although a connected peer belongs to a cluster',
-        file: 'packages/raft/src/founding/founding.ts',
+        file: 'packages/raft/src/bootstrap/bootstrap-decision.ts',
         find: 'peer.cluster !== null)?.peer;',
         replace: 'peer.cluster === peer.id)?.peer;',
         also: [
           {
-            file: 'packages/raft/src/founding/bootstrap.ts',
+            file: 'packages/raft/src/bootstrap/bootstrap.ts',
             find: '    if (this.#writing) return;\n    let genesisEntry',
             replace:
               '    const { bootstrap } = this.#options;\n    if (this.#writing || (bootstrap && !this.#deps.met().some(({ peer }) => peer.bootstrapping))) return;\n    let genesisEntry',
@@ -185,12 +185,12 @@ export const ELECTIONS: readonly Bug[] = [
     },
   ),
   ...foundBy(
-    'packages/raft/test/founding/bootstrap.test.ts',
+    'packages/raft/test/bootstrap/bootstrap.test.ts',
     /bootstraps only after members of an existing cluster could have reached it/,
     {
       'founds-without-listening': {
         what: 'H5: A node without peers bootstraps immediately whenever its directory is empty',
-        file: 'packages/raft/src/founding/bootstrap.ts',
+        file: 'packages/raft/src/bootstrap/bootstrap.ts',
         find: '    if (leftMs <= 0) {',
         replace: '    if (leftMs <= listenMs) {',
       },

@@ -31,7 +31,7 @@ export const LOG_STORAGE: readonly Bug[] = [
   ...foundBy('tooling/integration-tests/test/sim/faults.test.ts', /is full: it steps down/, {
     'full-and-silent': {
       what: 'H23: A node whose disk is full does not report it',
-      file: 'packages/raft/src/status/status.ts',
+      file: 'packages/raft/src/group/status.ts',
       find: "  if (view.full) return 'the disk is full';\n",
       replace: '',
     },

@@ -65,7 +65,7 @@ export const MEMBERS: readonly Bug[] = [
     },
   }),
   ...foundBy(
-    'packages/raft/test/engine/doubt.test.ts',
+    'packages/raft/test/engine/elections/doubt.test.ts',
     /recovers them from a former voter, if it lost that voter’s demotion/,
     {
       'commit-by-the-new-voters': {
@@ -85,7 +85,7 @@ export const MEMBERS: readonly Bug[] = [
     },
   }),
   ...foundBy(
-    'packages/raft/test/engine/membership.test.ts',
+    'packages/raft/test/engine/membership/membership.test.ts',
     /is succeeded by that node, although it is being removed, until the others have the entry/,
     {
       'elected-by-the-new-voters': {
@@ -107,7 +107,7 @@ export const MEMBERS: readonly Bug[] = [
     },
   }),
   ...foundBy(
-    'packages/raft/test/engine/membership.test.ts',
+    'packages/raft/test/engine/membership/membership.test.ts',
     /a removed node is notified even if its log has a later change that was never committed/,
     {
       'learners-campaign': {
@@ -119,7 +119,7 @@ export const MEMBERS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy('packages/raft/test/engine/commit.test.ts', /does not count a leader that no longer votes/, {
+  ...foundBy('packages/raft/test/engine/replication/commit.test.ts', /does not count a leader that no longer votes/, {
     'leader-counts-itself': {
       what: 'Raft §6: A leader counts itself although it is no longer a voter',
       file: 'packages/raft/src/engine/replication/commit.ts',
@@ -145,7 +145,7 @@ export const MEMBERS: readonly Bug[] = [
     },
   }),
   ...foundBy(
-    'packages/raft/test/engine/own-request.test.ts',
+    'packages/raft/test/engine/membership/join-request.test.ts',
     /a leader re-adds a node for an operator, but not for a node that is unaware of its removal/,
     {
       'joins-by-an-old-request': {
@@ -157,12 +157,12 @@ export const MEMBERS: readonly Bug[] = [
     },
   ),
   ...foundBy(
-    'packages/raft/test/engine/own-request.test.ts',
+    'packages/raft/test/engine/membership/join-request.test.ts',
     /is refused if it was removed, even if it asked earlier or was not notified/,
     {
       'removed-before-it-knew': {
         what: 'H53: A node that was removed while it caught up asks to be added again',
-        file: 'packages/raft/src/engine/membership/own-request.ts',
+        file: 'packages/raft/src/engine/membership/join-request.ts',
         find: '  if (log.everNamed(key, at)) {',
         replace: '  if (asOf < 0) {',
       },

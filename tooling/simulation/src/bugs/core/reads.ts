@@ -46,7 +46,7 @@ export const READS: readonly Bug[] = [
       replace: '  noteFresh(core, core.now, message.index);\n',
     },
   }),
-  ...foundBy('packages/raft/test/engine/reads.test.ts', /are not answered by a leader that is cut off/, {
+  ...foundBy('packages/raft/test/engine/reads/reads.test.ts', /are not answered by a leader that is cut off/, {
     'read-unconfirmed': {
       what: 'H9: A leader answers strong reads without asking whether it still leads',
       file: 'packages/raft/src/engine/reads/reads.ts',
@@ -54,7 +54,7 @@ export const READS: readonly Bug[] = [
       replace: '  if (!hasQuorum(core.log.configuration, () => answered(self))) return;\n',
     },
   }),
-  ...foundBy('packages/raft/test/engine/reads.test.ts', /are not confirmed by an answer to an older round/, {
+  ...foundBy('packages/raft/test/engine/reads/reads.test.ts', /are not confirmed by an answer to an older round/, {
     'read-by-an-old-round': {
       what: 'H9: Rounds of heartbeats that began up to a second before the read confirm it',
       file: 'packages/raft/src/engine/reads/reads.ts',
@@ -63,7 +63,7 @@ export const READS: readonly Bug[] = [
     },
   }),
   ...foundBy(
-    'packages/raft/test/engine/reads.test.ts',
+    'packages/raft/test/engine/reads/reads.test.ts',
     /wait until an entry of the leader’s own term is committed/,
     {
       'read-before-own-commit': {
@@ -75,7 +75,7 @@ export const READS: readonly Bug[] = [
     },
   ),
   ...foundBy(
-    'packages/raft/test/engine/reads.test.ts',
+    'packages/raft/test/engine/reads/reads.test.ts',
     /are not confirmed by the late reply to an earlier read/,
     {
       'reply-to-another-read': {
@@ -87,7 +87,7 @@ export const READS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy('packages/raft/test/engine/reads.test.ts', /succeed at a retry if every reply takes longer/, {
+  ...foundBy('packages/raft/test/engine/reads/reads.test.ts', /succeed at a retry if every reply takes longer/, {
     'slow-replies-starve-reads': {
       what: 'A follower gives up on each read before the reply of a slow leader arrives',
       file: 'packages/raft/src/engine/reads/reads.ts',
@@ -96,7 +96,7 @@ export const READS: readonly Bug[] = [
     },
   }),
   ...foundBy(
-    'packages/raft/test/engine/group-time.test.ts',
+    'packages/raft/test/engine/time/group-time.test.ts',
     /is correct with one wrong clock, that of the leader/,
     {
       'time-by-one-clock': {
@@ -108,18 +108,18 @@ export const READS: readonly Bug[] = [
     },
   ),
   ...foundBy(
-    'packages/raft/test/status/age.test.ts',
+    'packages/raft/test/status/staleness.test.ts',
     /is unknown until all that was committed at some moment is applied/,
     {
       'age-of-what-is-not-applied': {
         what: 'H34: A node counts unapplied entries as part of its state',
-        file: 'packages/raft/src/status/age.ts',
+        file: 'packages/raft/src/status/staleness.ts',
         find: '    if (fresh.index <= applied) {\n',
         replace: '    if (fresh.index <= applied + 1_000) {\n',
       },
     },
   ),
-  ...foundBy('packages/raft/test/engine/freshness.test.ts', /is never overestimated, in any history/, {
+  ...foundBy('packages/raft/test/engine/reads/freshness.test.ts', /is never overestimated, in any history/, {
     'age-from-the-heartbeat': {
       what: 'H34: A follower counts from the receipt of a round, which began earlier',
       file: 'packages/raft/src/engine/reads/freshness.ts',
@@ -128,7 +128,7 @@ export const READS: readonly Bug[] = [
     },
   }),
   ...foundBy(
-    'packages/raft/test/engine/reads.test.ts',
+    'packages/raft/test/engine/reads/reads.test.ts',
     /are not answered by a leader that was stopped for three election timeouts/,
     {
       'age-as-of-the-last-round': {

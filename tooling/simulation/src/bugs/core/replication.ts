@@ -49,7 +49,7 @@ export const REPLICATION: readonly Bug[] = [
     },
   }),
   ...foundBy(
-    'packages/raft/test/calls/ways-to-the-log.test.ts',
+    'packages/raft/test/calls/command-pipeline.test.ts',
     /waits while the backlog is full, and keeps its order/,
     {
       'proposes-whatever-comes': {
@@ -68,7 +68,7 @@ export const REPLICATION: readonly Bug[] = [
     },
   ),
   ...foundBy(
-    'packages/raft/test/engine/checkpoints.test.ts',
+    'packages/raft/test/engine/sync-session/checkpoints.test.ts',
     /keeps what it acknowledged beyond the checkpoint/,
     {
       'commit-unverified': {
@@ -80,7 +80,7 @@ export const REPLICATION: readonly Bug[] = [
     },
   ),
   ...foundBy(
-    'packages/raft/test/engine/commit.test.ts',
+    'packages/raft/test/engine/replication/commit.test.ts',
     /an older term’s entry on a majority can still be replaced/,
     {
       'verified-by-the-last-leader': {
@@ -128,7 +128,7 @@ export const REPLICATION: readonly Bug[] = [
     },
   ),
   ...foundBy(
-    'packages/raft/test/engine/replication.test.ts',
+    'packages/raft/test/engine/replication/replication.test.ts',
     /tolerates a duplicate append, and a late one/,
     {
       'cut-without-proof': {

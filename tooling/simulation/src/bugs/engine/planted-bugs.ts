@@ -235,7 +235,7 @@ export const BUGS: readonly Bug[] = [
       replace: '',
     },
   }),
-  ...foundBy(scenario('lease-stories.ts', 'slowAnswers'), /misses what was committed/, {
+  ...foundBy(scenario('lease-scenarios.ts', 'slowAnswers'), /misses what was committed/, {
     'lease-outlasts-the-voters': {
       what: 'H9: A lease lasts for longer than voters wait',
       file: `${ENGINE}/reads/lease.ts`,
@@ -243,7 +243,7 @@ export const BUGS: readonly Bug[] = [
       replace: 'core.lease = { since: since + 150,',
     },
   }),
-  ...foundBy(scenario('lease-stories.ts', 'restartedVoter'), /misses what was committed/, {
+  ...foundBy(scenario('lease-scenarios.ts', 'restartedVoter'), /misses what was committed/, {
     'restart-forgets-the-lease': {
       what: 'H9: A voter forgets a lease when it restarts',
       seed: 2,
@@ -252,7 +252,7 @@ export const BUGS: readonly Bug[] = [
       replace: 'Number.NEGATIVE_INFINITY',
     },
   }),
-  ...foundBy('packages/raft/test/engine/doubt.test.ts', /recovers them from the most complete learner/, {
+  ...foundBy('packages/raft/test/engine/elections/doubt.test.ts', /recovers them from the most complete learner/, {
     'no-learner-stands-in': {
       what: 'H42: No learner leads in place of a sole voter that has lost entries',
       file: `${ENGINE}/elections/doubt.ts`,

@@ -1,0 +1,315 @@
+import {
+  type Bond,
+  type ClusterId,
+  DEFAULT_CALL_TIMEOUT_MS,
+  type Discovery,
+  type Member,
+  type MemberKey,
+  memberId,
+  memberIncarnation,
+  type Refusal,
+  SmaltiError,
+} from '@smalti/core';
+import type { GroupMessage } from '@smalti/wire';
+import { callError, closed } from '../api/errors.ts';
+import type { CallOptions } from '../api/options.ts';
+import { waitFor } from '../api/wait-for.ts';
+import { type Bonds, keyOfBond } from '../peers/bonds.ts';
+import type { GroupContext } from '../context/context.ts';
+import { Retry } from '../async/retry.ts';
+import type { RuntimeOptions } from '../context/runtime-options.ts';
+import type { Presences } from '../members/presences.ts';
+import { openGenesisEntry } from './bootstrap.ts';
+import type { BootstrapWarning } from './bootstrap-warning.ts';
+import { DiscoveredAddresses } from './discovered-addresses.ts';
+import type { Founding } from './bootstrap-decision.ts';
+
+type GenesisMessage = Extract<GroupMessage, { type: 'birth' }>;
+type Context = Pick<GroupContext, 'self' | 'consensus' | 'note'>;
+
+/** The number of initial voters if the option `voters` is not given. */
+const DEFAULT_VOTERS = 3;
+const IPV6_ADVICE = '; to be reached at an IPv6 address, a node must listen on [::] instead of 0.0.0.0';
+
+/** The dependencies of {@link DiscoveryBootstrap}, besides the group context. */
+export interface DiscoveryDeps {
+  readonly bonds: Bonds;
+  readonly presences: Presences;
+  readonly warning: BootstrapWarning;
+  /** Returns true if this node was restored, and its cluster is still forming. */
+  isForming(): boolean;
+  nodeAt(address: string): MemberKey | null;
+  dial(addresses: readonly string[]): void;
+  /** Evaluates `chooseCluster` and `founding` again. */
+  check(): void;
+  /** Joins the cluster of this genesis entry. */
+  accept(bond: Bond, body: GenesisMessage): void;
+}
+
+/** A call of `init` in progress, which is the operator's permission to bootstrap. */
+interface Permission {
+  /** The set of discovered nodes that this permission applies to; null until the discovered nodes first agree on who they are. */
+  nodes: string | null;
+  resolve(cluster: ClusterId): void;
+  reject(error: SmaltiError): void;
+}
+
+/** A genesis entry that a peer has sent. */
+interface Offer {
+  readonly body: GenesisMessage;
+  readonly cluster: ClusterId;
+}
+
+/**
+ * Finds an uninitialized node's cluster through discovery, or bootstraps one.
+ *
+ * Discovery cannot prove that no cluster exists, so bootstrap needs the operator's permission. The node that receives `init` announces the
+ * permission in its presence message, together with the nodes that it sees. Only the node that sorts lowest among them writes the genesis entry,
+ * however many nodes
+ * receive `init`.
+ */
+export class DiscoveryBootstrap {
+  readonly #options: RuntimeOptions;
+  readonly #context: Context;
+  readonly #deps: DiscoveryDeps;
+  readonly found: DiscoveredAddresses;
+  /** Repeats the checks while this node is uninitialized, because a dial that reaches an already connected node causes no event. */
+  readonly #retry: Retry;
+  readonly #permissions = new Set<Permission>();
+  readonly #offers = new Map<Bond, Offer>();
+  /** The discovered addresses whose dial has failed at least once. */
+  readonly #refused = new Set<string>();
+  /** The deadline for choosing a cluster while dials are outstanding; null until a peer offers a cluster. */
+  #chooseBy: number | null = null;
+  #hasChosen = false;
+  #why = '';
+
+  constructor(discovery: Discovery, options: RuntimeOptions, context: Context, deps: DiscoveryDeps) {
+    const { platform, timing } = options;
+    this.#options = options;
+    this.#context = context;
+    this.#deps = deps;
+    this.#retry = new Retry(platform.clock, timing.heartbeatMs, () => deps.check());
+    // A node with a leader has the members' addresses in its log. A restored node goes on looking for the old cluster.
+    const isNeeded = (): boolean =>
+      /* mark: restored-node-looks */ deps.isForming() ||
+      !(context.consensus.leads || context.consensus.leader !== null);
+    this.found = new DiscoveredAddresses(
+      discovery,
+      context,
+      platform.clock,
+      timing.electionMinMs,
+      isNeeded,
+      () => {
+        const { addresses } = this.found;
+        for (const address of this.#refused) if (!addresses.includes(address)) this.#refused.delete(address);
+        deps.dial(addresses);
+        deps.check();
+      },
+    );
+  }
+
+  start(): void {
+    this.found.poll();
+  }
+
+  refused({ address }: Refusal): void {
+    if (this.found.addresses.includes(address)) this.#refused.add(address);
+  }
+
+  /** Handles a genesis entry from a peer. */
+  offered(bond: Bond, body: GenesisMessage): void {
+    const { clock, hasher } = this.#options.platform;
+    try {
+      this.#offers.set(bond, { body, cluster: openGenesisEntry(body.entry, hasher).genesis.cluster });
+      this.#chooseBy ??= clock.now() + this.#options.timing.electionMaxMs;
+    } catch (error) {
+      this.#context.note(
+        'warn',
+        `${bond.peer.id} sent an invalid genesis entry: ${(error as Error).message}`,
+      );
+    }
+  }
+
+  /** Joins the offered cluster once the discovered nodes have had time to answer, unless they belong to different clusters. */
+  chooseCluster(): void {
+    const { bonds, nodeAt } = this.#deps;
+    this.#retry.later();
+    for (const bond of this.#offers.keys())
+      if (bonds.get(keyOfBond(bond)) !== bond) this.#offers.delete(bond);
+    const [first] = this.#offers;
+    if (first === undefined) this.#chooseBy = null;
+    if (first === undefined || this.#hasChosen || /* mark: discovered-clusters */ this.#clusters().length > 1)
+      return;
+    const { addresses, problem } = this.found;
+    const isSettled =
+      problem === null && addresses.every((each) => this.#refused.has(each) || nodeAt(each) !== null);
+    if (!isSettled && this.#options.platform.clock.now() < (this.#chooseBy ?? 0)) return;
+    this.#hasChosen = true;
+    this.#deps.accept(first[0], first[1].body);
+  }
+
+  /** Returns this node's bootstrap decision, and announces to its peers which nodes it has discovered. */
+  founding(): Founding {
+    const nodes = this.#survey();
+    const discovered = typeof nodes === 'string' ? [] : [...nodes.keys()].sort();
+    const obstacle = typeof nodes === 'string' ? nodes : this.#disagreement(discovered);
+    const permitted = this.#isPermitted(discovered.join(), obstacle === null);
+    this.#deps.presences.announce({
+      discovered,
+      permitted,
+      observer: this.#options.preference === 'observer',
+    });
+    const founding =
+      obstacle === null && typeof nodes !== 'string' ? this.#decide(nodes) : waits(obstacle ?? '');
+    this.#why = founding.type === 'founds' ? 'this node is about to bootstrap' : founding.why;
+    return founding;
+  }
+
+  /** Implements `Members.init` on an uninitialized node. */
+  init(options: CallOptions): Promise<ClusterId> {
+    const { cluster, platform } = this.#options;
+    if (cluster !== null) {
+      const text = `init is refused: this node may only join cluster ${cluster}. To create a new one, start it without cluster (--cluster)`;
+      throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
+    }
+    const { timeoutMs = DEFAULT_CALL_TIMEOUT_MS + this.#options.listenMs } = options;
+    const late = () => callError('TIMEOUT', `init timed out after ${timeoutMs} ms: ${this.#why}`, 'unknown');
+    return waitFor(
+      platform.clock,
+      { ...options, timeoutMs },
+      { outcome: 'unknown', late },
+      (resolve, reject) => {
+        const permission = { nodes: null, resolve, reject };
+        this.#permissions.add(permission);
+        this.#deps.check();
+        return () => this.#permissions.delete(permission);
+      },
+    );
+  }
+
+  /** Called when this node belongs to a cluster. */
+  onBootstrapped(cluster: ClusterId): void {
+    this.#retry.close();
+    this.#offers.clear();
+    this.#deps.presences.announce({ discovered: [], permitted: false, observer: false });
+    for (const permission of [...this.#permissions]) permission.resolve(cluster);
+  }
+
+  close(): void {
+    this.#retry.close();
+    this.found.close();
+    for (const permission of [...this.#permissions]) permission.reject(closed('unknown'));
+  }
+
+  /** Returns the ids of the clusters that connected peers belong to. */
+  #clusters(): ClusterId[] {
+    const offered = [...this.#offers.values()].map(({ cluster }) => cluster);
+    return [
+      ...new Set([...offered, ...this.#deps.bonds.peers.flatMap(({ cluster }) => cluster ?? [])]),
+    ].sort();
+  }
+
+  /** Returns the discovered nodes with their addresses if all have answered and are uninitialized; otherwise the reason why not. */
+  #survey(): Map<MemberKey, string> | string {
+    const { addresses, problem } = this.found;
+    const pinned = this.#options.cluster;
+    if (pinned !== null) return problem ?? `waiting to discover a member of cluster ${pinned}`;
+    const clusters = this.#clusters();
+    if (clusters.length > 1)
+      return `the discovered nodes belong to different clusters, ${clusters.join(' and ')}: choose one with cluster (--cluster)`;
+    if (clusters.length === 1) return `joining cluster ${clusters[0]}`;
+    if (problem !== null) return problem;
+    if (addresses.length === 0) return 'discovery has found no address';
+    const nodes = new Map<MemberKey, string>();
+    for (const address of addresses) {
+      const key = this.#deps.nodeAt(address);
+      // The node that does not answer may be the one that already belongs to a cluster.
+      if (key === null)
+        return `the discovered node at ${address} has not answered, or refuses the connection${address.startsWith('[') ? IPV6_ADVICE : ''}`;
+      nodes.set(key, address);
+    }
+    return nodes.has(this.#context.self)
+      ? nodes
+      : `discovery does not list this node, only ${addresses.join(', ')}`;
+  }
+
+  /** Returns why these nodes cannot bootstrap together, or null. */
+  #disagreement(discovered: readonly MemberKey[]): string | null {
+    const { self } = this.#context;
+    const { presences } = this.#deps;
+    if (new Set(discovered.map(memberId)).size < discovered.length)
+      return 'two discovered nodes have the same id';
+    const other = discovered.find(
+      (key) => key !== self && presences.of(key).discovered.join() !== discovered.join(),
+    );
+    if (other !== undefined)
+      return `${memberId(other)} has not discovered the same nodes, or runs an older release`;
+    const [count, needed] = [this.#voters(discovered).length, this.#options.voters ?? DEFAULT_VOTERS];
+    return count < needed
+      ? `discovery has found ${count} of the ${needed} voters that a new cluster needs`
+      : null;
+  }
+
+  /**
+   * Binds new bootstrap permissions (`init` calls) to the discovered nodes once those nodes agree. Ends the permissions that were bound
+   * to a different set of nodes.
+   */
+  #isPermitted(nodes: string, agree: boolean): boolean {
+    // If a connected peer already belongs to a cluster, the `init` calls resolve when this node has joined that cluster.
+    if (this.#clusters().length > 0) {
+      for (const permission of this.#permissions) permission.nodes ??= '';
+      return false;
+    }
+    for (const permission of [...this.#permissions]) {
+      if (agree) permission.nodes ??= nodes;
+      if (permission.nodes === null || (permission.nodes === nodes && nodes !== '')) continue;
+      const text =
+        'init was cancelled, because the discovered nodes changed: check that no cluster exists, and run it again';
+      permission.reject(callError('ABORTED', text, 'unknown'));
+    }
+    return (
+      nodes !== '' && (this.#options.autoInit || [...this.#permissions].some((each) => each.nodes === nodes))
+    );
+  }
+
+  #decide(nodes: ReadonlyMap<MemberKey, string>): Founding {
+    const { self } = this.#context;
+    const keys = [...nodes.keys()].sort();
+    if (!keys.some((key) => this.#deps.presences.of(key).permitted)) {
+      const { warning } = this.#deps;
+      warning.expected();
+      const found = `found ${keys.length} nodes and no cluster`;
+      const init = 'run smalti init, or call members.init(), once';
+      return waits(
+        warning.text === null
+          ? `${found}: to create a new one, ${init}`
+          : `${found}. To create an empty one, ${init}; but ${warning.text}`,
+      );
+    }
+    const voters = this.#voters(keys);
+    const [founder = self] = voters;
+    if (founder !== self) return waits(`waiting for ${memberId(founder)} to bootstrap the cluster`);
+    return { type: 'founds', members: voters.map((key) => this.#memberOf(key, nodes.get(key) ?? '')) };
+  }
+
+  /** Returns the initial voters among these sorted keys. The other nodes join afterwards. */
+  #voters(keys: readonly MemberKey[]): MemberKey[] {
+    const { preference, voters } = this.#options;
+    const isObserver = (key: MemberKey): boolean =>
+      key === this.#context.self ? preference === 'observer' : this.#deps.presences.of(key).observer;
+    return keys.filter((key) => !isObserver(key)).slice(0, voters ?? DEFAULT_VOTERS);
+  }
+
+  #memberOf(key: MemberKey, foundAt: string): Member {
+    const { transport, preference } = this.#options;
+    const isSelf = key === this.#context.self;
+    const advertised = isSelf ? transport.address : this.#deps.bonds.get(key)?.peer.address;
+    const identity = { id: memberId(key), incarnation: memberIncarnation(key) };
+    return { ...identity, address: advertised || foundAt, preference: isSelf ? preference : 'normal' };
+  }
+}
+
+function waits(why: string): Founding {
+  return { type: 'waits', missing: [], why };
+}

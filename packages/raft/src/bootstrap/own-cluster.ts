@@ -1,0 +1,292 @@
+import {
+  type Bond,
+  type BondCredentials,
+  type ClusterId,
+  type GroupId,
+  keyOf,
+  type MemberKey,
+  membersOf,
+  type PeerId,
+  type PeerIdentity,
+  type Refusal,
+  SmaltiError,
+} from '@smalti/core';
+import { GROUP_PROTOCOL, type GroupMessage, OLDEST_GROUP_PROTOCOL } from '@smalti/wire';
+import type { CallOptions } from '../api/options.ts';
+import type { FoundingStatus } from '../api/status.ts';
+import { type Bonds, keyOfBond } from '../peers/bonds.ts';
+import type { GroupContext } from '../context/context.ts';
+import type { PeerWire } from '../peers/peer-wire.ts';
+import type { RuntimeOptions } from '../context/runtime-options.ts';
+import { EXTENSION_SINCE, type Presences } from '../members/presences.ts';
+import { Bootstrap, type GenesisEntry, genesisEntryIn } from './bootstrap.ts';
+import { BootstrapWarning } from './bootstrap-warning.ts';
+import { DiscoveryBootstrap } from './discovery-bootstrap.ts';
+import { ForeignPeers } from './foreign-peers.ts';
+import { Invitations, type InvitationsDeps } from './invitations.ts';
+
+type GenesisMessage = Extract<GroupMessage, { type: 'birth' }>;
+
+/** The dependencies of {@link OwnCluster}, besides the group context. */
+export interface OwnClusterDeps extends InvitationsDeps {
+  readonly bonds: Bonds;
+  readonly wire: PeerWire;
+  readonly presences: Presences;
+  /** Returns the node that answers at an address: this node, a connected peer, or null. */
+  nodeAt(address: string): MemberKey | null;
+  /** Replaces the dialled addresses that come from discovery. */
+  dial(addresses: readonly string[]): void;
+  /** Stops this node from leading, or lets it lead again if `reason` is null. */
+  suspend(reason: string | null): void;
+  /** The oldest state machine version that this node supports. A cluster that this node bootstraps starts at that version. */
+  readonly oldestVersion: number;
+  /** Returns the initial members that the peer lists, or null if it does not report them. */
+  foundersOf(bond: Bond): readonly string[] | null;
+  /** Called when the node belongs to a cluster, either from its log or after bootstrap. */
+  begin(genesisEntry: GenesisEntry): void;
+  /** Returns true once the group has ended. */
+  over(): boolean;
+}
+
+/**
+ * Tracks which cluster this node belongs to. It runs bootstrap, provides the handshake identity, and sends the genesis entry to
+ * uninitialized peers.
+ */
+export class OwnCluster {
+  readonly foreignPeers: ForeignPeers;
+  readonly #discovery: DiscoveryBootstrap | null;
+  readonly #invitations: Invitations;
+  readonly #warning: BootstrapWarning;
+  readonly #options: RuntimeOptions;
+  readonly #context: Pick<GroupContext, 'self' | 'consensus' | 'note' | 'fail'>;
+  readonly #deps: OwnClusterDeps;
+  #bootstrap: Bootstrap | null = null;
+  #genesisEntry: GenesisEntry | null = null;
+  #isFoundedAlone = false;
+
+  constructor(
+    options: RuntimeOptions,
+    context: Pick<GroupContext, 'self' | 'consensus' | 'note' | 'fail'>,
+    deps: OwnClusterDeps,
+  ) {
+    this.#options = options;
+    this.#context = context;
+    this.#deps = deps;
+    this.#invitations = new Invitations(options, context, deps);
+    this.#warning = new BootstrapWarning(options.bootstrapWarning, context);
+    const isForming = (): boolean => this.#invitations.isForming;
+    this.foreignPeers = new ForeignPeers(options, context, {
+      ...deps,
+      isForming,
+      discovered: () => this.#discovery?.found ?? null,
+    });
+    this.#discovery =
+      options.discovery === null
+        ? null
+        : new DiscoveryBootstrap(options.discovery, options, context, {
+            ...deps,
+            warning: this.#warning,
+            isForming,
+            // A node of another cluster may keep serving after discovery has stopped listing it.
+            dial: (addresses) =>
+              deps.dial([...addresses, .../* mark: foreign-addresses */ this.foreignPeers.foreign]),
+            check: () => this.check(),
+            accept: (bond, body) => this.#accept(bond, body),
+          });
+  }
+
+  /** A node with `cluster` or `join` never bootstraps. A node without other peers bootstraps only with `bootstrap`. */
+  get #founds(): boolean {
+    const { bootstrap, cluster, contacts, named, identity } = this.#options;
+    if (cluster !== null || contacts.length > 0 || !named.has(identity.node)) return false;
+    return bootstrap || named.size > 1;
+  }
+
+  get genesisEntry(): GenesisEntry | null {
+    return this.#genesisEntry;
+  }
+
+  /**
+   * True if this process bootstrapped the cluster as its only member. It is false after a restart, because the directory could be an old
+   * copy that lacks later members.
+   */
+  get isFoundedAlone(): boolean {
+    return this.#isFoundedAlone;
+  }
+
+  get group(): GroupId {
+    return this.#genesisEntry?.genesis.group ?? (this.#options.groups[0] as GroupId);
+  }
+
+  /** The sorted ids of the members with which this node would bootstrap, including its own id. Empty once it belongs to a cluster. */
+  get founders(): readonly string[] {
+    return this.#genesisEntry === null && this.#founds ? [...this.#options.named.keys()].sort() : [];
+  }
+
+  /** The condition that bootstrap is waiting for; null if this node is not meant to bootstrap. */
+  get founding(): FoundingStatus | null {
+    return this.#bootstrap?.founding ?? null;
+  }
+
+  /**
+   * Called once, before any peer connection exists.
+   *
+   * @param restored the genesis entry if it was found outside the log, or null.
+   * @throws SmaltiError `STORAGE_CORRUPT` if the log has no valid genesis entry, or `STORAGE_FOREIGN` if the log belongs to another cluster.
+   */
+  start(restored: GenesisEntry | null): void {
+    const { log, bootstrap } = this.#options;
+    if (log.last.index === 0) {
+      this.#bootstrap = this.#await();
+      return;
+    }
+    const genesisEntry = restored ?? genesisEntryIn(this.#options);
+    const { cluster } = genesisEntry.genesis;
+    const wanted = this.#options.cluster;
+    if (wanted !== null && cluster !== wanted) {
+      const text =
+        `this node is configured for cluster ${wanted}, but its data belongs to cluster ${cluster}: use the data ` +
+        'directory of the configured cluster, or correct the cluster id';
+      throw new SmaltiError('STORAGE_FOREIGN', text, { details: { wanted, found: cluster } });
+    }
+    if (bootstrap) this.#context.note('info', 'the cluster already exists: --bootstrap is ignored');
+    this.#invitations.start(cluster);
+    this.#become(genesisEntry);
+    this.#discovery?.onBootstrapped(cluster);
+  }
+
+  /** Called once, when the group is attached to its transport. */
+  open(): void {
+    this.#discovery?.start();
+    this.check();
+  }
+
+  /** Called whenever a peer connection starts or ends, or a peer's presence changes. */
+  check(): void {
+    this.#invitations.check();
+    this.foreignPeers.check();
+    if (this.#bootstrap === null) return;
+    this.#discovery?.chooseCluster();
+    this.#bootstrap?.check();
+  }
+
+  /** Handles a failed connection. */
+  refused(refusal: Refusal): void {
+    this.foreignPeers.refused(refusal);
+    this.#discovery?.refused(refusal);
+  }
+
+  /** Implements `Members.init`. */
+  async init(options: CallOptions): Promise<ClusterId> {
+    if (this.#genesisEntry !== null) return this.#genesisEntry.genesis.cluster;
+    if (this.#discovery !== null) return this.#discovery.init(options);
+    const text =
+      'init needs discovery: start this node with discover (--discover). Nodes with peers bootstrap without init';
+    throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
+  }
+
+  /** Handles a genesis entry from a peer. */
+  received(bond: Bond, body: GenesisMessage): void {
+    if (this.#bootstrap === null) return;
+    if (this.#discovery === null || this.#options.cluster !== null) this.#accept(bond, body);
+    else {
+      this.#discovery.offered(bond, body);
+      this.check();
+    }
+  }
+
+  #accept(bond: Bond, { entry, member = false }: GenesisMessage): void {
+    this.#bootstrap?.received(bond.peer.id, bond.group, entry, member);
+  }
+
+  /** Sends the genesis entry to an uninitialized peer. The peer accepts the entry if the peer is a member or wants to join. */
+  sendGenesisEntry(bond: Bond): void {
+    const genesisEntry = this.#genesisEntry;
+    if (genesisEntry === null || bond.peer.cluster !== null) return;
+    // A peer that this node is about to add would report that the cluster does not name it.
+    if (this.#invitations.awaits(bond.peer.id)) return;
+    this.#deps.wire.send(keyOfBond(bond), {
+      type: 'birth',
+      entry: genesisEntry.entry.frame,
+      member: this.#has(bond.peer.id),
+    });
+  }
+
+  /** Handles a new configuration, or its commit. It resends the genesis entry, because an uninitialized peer may have become a member. */
+  configured(): void {
+    this.#invitations.check();
+    for (const [, bond] of this.#deps.bonds.entries())
+      if (this.#has(bond.peer.id)) this.sendGenesisEntry(bond);
+  }
+
+  #has(id: PeerId): boolean {
+    return membersOf(this.#context.consensus.configuration).some((member) => member.id === id);
+  }
+
+  /** Cancels a pending bootstrap. */
+  close(): void {
+    this.#bootstrap?.close();
+    this.#discovery?.close();
+    this.#invitations.close();
+    this.foreignPeers.close();
+  }
+
+  credentials(): BondCredentials {
+    const { network, keys, identity, boot, transport, groups } = this.#options;
+    let known: readonly GroupId[] = [];
+    return {
+      network,
+      keys: () => keys,
+      groups: () => {
+        // This runs for every handshake of every group, so the list is rebuilt only when the group id changes.
+        if (known[0] !== this.group) known = [...new Set([this.group, ...groups])];
+        return known;
+      },
+      local: (): PeerIdentity => ({
+        id: identity.node,
+        incarnation: identity.incarnation,
+        boot,
+        cluster: this.#genesisEntry?.genesis.cluster ?? null,
+        bootstrapping: this.#options.bootstrap && this.#founds && this.#genesisEntry === null,
+        address: transport.address,
+        protocol: { min: this.#oldestProtocol, max: GROUP_PROTOCOL },
+      }),
+    };
+  }
+
+  /** Older nodes cannot decode a configuration with an extension, so they must not receive this node's log. */
+  get #oldestProtocol(): number {
+    return this.#context.consensus.configuration.extension === undefined
+      ? OLDEST_GROUP_PROTOCOL
+      : EXTENSION_SINCE;
+  }
+
+  #become(genesisEntry: GenesisEntry): void {
+    this.#bootstrap = null;
+    this.#genesisEntry = genesisEntry;
+    this.#deps.wire.setCluster(genesisEntry.framer, this.#options.platform.hasher);
+    this.#deps.begin(genesisEntry);
+  }
+
+  #await(): Bootstrap {
+    const { bonds, oldestVersion, foundersOf } = this.#deps;
+    return new Bootstrap(this.#options, this.#context, {
+      founds: this.#founds || this.#discovery !== null,
+      discovered: () => this.#discovery?.founding() ?? null,
+      machineVersion: oldestVersion,
+      imminent: () => this.#warning.expected(),
+      met: () => bonds.entries().map(([, bond]) => ({ peer: bond.peer, founders: foundersOf(bond) })),
+      over: () => this.#deps.over(),
+      onBootstrapped: (genesisEntry) => {
+        if (this.#deps.over()) return;
+        this.#context.note('info', `belongs to cluster ${genesisEntry.genesis.cluster}`);
+        const members = membersOf(genesisEntry.genesis.configuration).map(keyOf);
+        this.#isFoundedAlone = members.length === 1 && members[0] === this.#context.self;
+        this.#warning.onBootstrapped(genesisEntry.genesis.cluster, members.includes(this.#context.self));
+        this.#become(genesisEntry);
+        for (const [, bond] of bonds.entries()) this.sendGenesisEntry(bond);
+        this.#discovery?.onBootstrapped(genesisEntry.genesis.cluster);
+      },
+    });
+  }
+}

@@ -1,0 +1,84 @@
+import type {
+  AnyCheckedMachine,
+  BootNonce,
+  ClusterId,
+  Discovery,
+  GroupId,
+  GroupLog,
+  NetworkId,
+  PeerId,
+  Preference,
+  SmaltiError,
+  StoreIdentity,
+  Transport,
+} from '@smalti/core';
+import type { CheckedCheckpoints } from '../api/checkpoint-options.ts';
+import type { GroupLimits } from '../api/defaults.ts';
+import type { Platform, Timing } from '../api/options.ts';
+import type { CommandPreparer } from '../api/preparer.ts';
+import type { RestoreRecord } from '../api/restore-record.ts';
+import type { AnyStateSync } from '../catch-up/strategy-codecs.ts';
+import type { DirectoryMarks } from '../rollback/rollback-detector.ts';
+import type { MembershipPolicy } from '../members/policy.ts';
+import type { AuditCallback } from '../members/run-audited.ts';
+
+/** The validated options and dependencies of a group's runtime. */
+export interface RuntimeOptions {
+  readonly network: NetworkId;
+  readonly identity: StoreIdentity;
+  readonly boot: BootNonce;
+  readonly platform: Platform;
+  readonly transport: Transport;
+  readonly log: GroupLog;
+  /** The generation marks that detect a rollback of the node's data directory. */
+  readonly marks: DirectoryMarks;
+  readonly machine: AnyCheckedMachine;
+  /** Closes the state machine. Returns undefined if there is nothing to wait for. */
+  readonly closeMachine: () => Promise<void> | undefined;
+  readonly preparer?: CommandPreparer<unknown> | undefined;
+  readonly sync: readonly AnyStateSync[];
+  /** The signatures of the strategies that the group id is derived from. */
+  readonly namedBy: readonly string[];
+  readonly keys: readonly Uint8Array[];
+  /** The candidate group ids: the `group` option first, then those derived from the keys. */
+  readonly groups: readonly GroupId[];
+  readonly named: ReadonlyMap<PeerId, string>;
+  readonly bootstrap: boolean;
+  readonly bootstrapWarning?: (() => Promise<string | null>) | undefined;
+  readonly restored?: RestoreRecord | undefined;
+  /** True if the program set `leadAloneAtOnce`, and its options list no other node. */
+  readonly leadsAloneAtOnce?: boolean;
+  /** The join option of the same name. */
+  readonly leasesAreOrphaned?: boolean;
+  /** How long an uninitialized node listens before it bootstraps, in milliseconds. */
+  readonly listenMs: number;
+  /** Addresses of members to dial, in addition to those in `named`. */
+  readonly contacts: readonly string[];
+  /** True if this node may join a cluster of which it is not a member. */
+  readonly joins: boolean;
+  readonly discovery: Discovery | null;
+  /** True if discovered nodes may bootstrap without `members.init()`. */
+  readonly autoInit: boolean;
+  /** The target number of voters for a group that has none, or null. */
+  readonly voters: number | null;
+  readonly ephemeral: boolean;
+  readonly ticket?: string | undefined;
+  readonly checkJoiner?: ((id: PeerId, ticket: string) => Promise<void>) | undefined;
+  readonly preference: Preference;
+  /** The leader's automatic membership policy, or null. */
+  readonly policy: MembershipPolicy | null;
+  /** The audit callback for administrative operations, or null. */
+  readonly ordered: AuditCallback;
+  /** Returns true if the store has this cluster's log under another group id. */
+  readonly holds: (cluster: ClusterId) => boolean;
+  /** The cluster that this node must belong to; null for any. */
+  readonly cluster: ClusterId | null;
+  readonly timing: Timing;
+  /** The duration of a leader lease, in milliseconds; 0 if leases are off. */
+  readonly leaseMs: number;
+  readonly limits: GroupLimits;
+  /** Null if this node keeps no checkpoints of the group. */
+  readonly checkpoints: CheckedCheckpoints | null;
+  /** Stops the node. */
+  readonly onFault: (error: SmaltiError) => void;
+}

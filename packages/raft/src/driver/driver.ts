@@ -1,0 +1,537 @@
+import {
+  type Anchor,
+  type BondPulse,
+  type Clock,
+  type Configuration,
+  type Cursor,
+  type Entry,
+  type EntryDraft,
+  type Framer,
+  type GroupLog,
+  type Index,
+  InvariantError,
+  type LogWrite,
+  type MemberKey,
+  SmaltiError,
+  type StoreCallback,
+  type Term,
+  type Timer,
+} from '@smalti/core';
+import type { ClockStatus } from '../api/status.ts';
+import { Engine } from '../engine/engine.ts';
+import type { Effect, EngineRole, Input, LogShape, ProposalPosition } from '../engine/io.ts';
+import { configurationOf } from '../engine/log/log.ts';
+import type { ChangeRefusal, ConfigurationChange } from '../engine/membership/membership.ts';
+import type { Message } from '../engine/messages.ts';
+import type { EngineOptions } from '../engine/state/core.ts';
+import type { Fresh } from '../engine/state/substates.ts';
+import type { CalendarLeadChange } from '../engine/time/calendar.ts';
+import { pulseIntervalMs } from '../engine/timing.ts';
+import type { EngineView, PeerView, SessionView } from '../engine/view.ts';
+import type { Consensus } from '../context/context.ts';
+import { Pulses } from './keepalives.ts';
+import { Retry } from '../async/retry.ts';
+
+/** Even an idle group is checked at least once in this multiple of the maximum election timeout. */
+const QUIET_TIMEOUTS = 4;
+
+/** The interval at which a full disk is probed for free space, and the number of bytes that each probe requests. */
+const PROBE_MS = 1_000;
+const PROBE_BYTES = 64 * 1024;
+
+const STOPPED = 'the node has stopped';
+
+/** An event of a sync session. */
+export type SyncSessionEvent = Extract<
+  Effect,
+  { type: 'session-opened' | 'session-moved' | 'session-buffered' | 'session-over' }
+>;
+
+/** Reports the newest configuration in the log. */
+export type ConfigurationEvent = Extract<Effect, { type: 'configuration' }>;
+
+/** A request from a sync session. */
+export type SyncSessionRequest = Extract<
+  Input,
+  { type: 'session-append' | 'session-commit' | 'session-finish' | 'session-install' | 'repair' }
+>;
+
+/** An engine effect or a log change that the driver passes on to the group. */
+export type DriverEvent =
+  | SyncSessionEvent
+  | ConfigurationEvent
+  | Extract<Effect, { type: 'commit' | 'read-ready' | 'read-failed' | 'role' | 'removed' | 'sure' | 'note' }>
+  /** Entries were appended to the log, and are being written. */
+  | { readonly type: 'written'; readonly entries: readonly Entry[] }
+  /** The end of the log has moved. */
+  | { readonly type: 'end'; readonly at: Cursor };
+
+/** The driver's interface to its group. */
+export interface DriverPort {
+  /** Called during an engine step. Anything that needs another step must wait for the end of the event loop turn. */
+  emit(event: DriverEvent): void;
+  send(to: MemberKey, message: Message): void;
+  /** Returns the keepalive of the connection to this peer, or null. */
+  pulseOf(peer: MemberKey): BondPulse | null;
+  /** Returns the applied lead of group time over calendar time, or null if the state machine has no calendar. */
+  calendarLead?(): number | null;
+  /** Stops the node with a fatal error. */
+  fail(error: SmaltiError): void;
+  /** Schedules the group's end-of-turn work. */
+  wake(): void;
+}
+
+/** Converts a stored log's metadata into the engine's form. */
+export function shapeOf(log: GroupLog): LogShape {
+  const configurations = log.configurations.flatMap((entry) => {
+    const configuration = configurationOf(entry);
+    return configuration === null ? [] : [{ index: entry.index, configuration }];
+  });
+  return { base: log.base, last: log.last, terms: log.terms, configurations };
+}
+
+/**
+ * Executes an engine's effects: writes, messages and timers. It feeds completed writes back as inputs, and makes no consensus decisions.
+ */
+export class Driver implements Consensus {
+  readonly #engine: Engine;
+  readonly #self: MemberKey;
+  readonly #log: GroupLog;
+  readonly #clock: Clock;
+  readonly #port: DriverPort;
+  readonly #pulses: Pulses;
+  #timer: Timer | null = null;
+  #timerAt = Number.POSITIVE_INFINITY;
+  /** Probes a full disk for free space. */
+  readonly #probe: Retry;
+  #proposing = 0;
+  #pendingWrites = 0;
+  #finishedWrites = 0;
+  /** True if the current timer tick has had no effect except extending the pulses (keepalives). */
+  #quiet = false;
+  /** The engine's answer to the request in the current step. */
+  #answer: unknown = null;
+  /** The callback for the current step's log reset, called once the reset is durable. */
+  #resetDone: StoreCallback | null = null;
+  #last: Cursor;
+  #closed = false;
+
+  constructor(
+    options: Omit<EngineOptions, 'framer'> & { readonly framer: Framer },
+    log: GroupLog,
+    lastStamp: number,
+    clock: Clock,
+    port: DriverPort,
+  ) {
+    this.#self = options.self;
+    this.#log = log;
+    this.#clock = clock;
+    this.#port = port;
+    this.#last = log.last;
+    this.#probe = new Retry(clock, PROBE_MS, () => {
+      log.probe(PROBE_BYTES, (error) => this.#probed(error));
+    });
+    const pulseOf = (peer: MemberKey): BondPulse | null => port.pulseOf(peer);
+    const pulseMs = pulseIntervalMs(options);
+    this.#pulses = new Pulses(clock, pulseMs, QUIET_TIMEOUTS * options.electionMaxMs, pulseOf);
+    const recovered = { hardState: log.hardState, shape: shapeOf(log), lastStamp };
+    this.#engine = new Engine(options, recovered, clock.now());
+    this.arm();
+  }
+
+  get view(): EngineView {
+    return this.#engine.view;
+  }
+
+  get leads(): boolean {
+    return this.#engine.role === 'leader';
+  }
+
+  get role(): EngineRole {
+    return this.#engine.role;
+  }
+
+  get leader(): MemberKey | null {
+    const { leader } = this.#engine;
+    return leader === this.#self ? null : leader;
+  }
+
+  get term(): Term {
+    return this.#engine.term;
+  }
+
+  get configuration(): Configuration {
+    return this.#engine.configuration;
+  }
+
+  get changing(): boolean {
+    return this.#engine.view.changing;
+  }
+
+  peerOf(key: MemberKey): PeerView | null {
+    return this.#engine.view.peerOf(key);
+  }
+
+  /** True while this node may have lost entries that it acknowledged. */
+  get doubt(): boolean {
+    return this.#engine.doubt;
+  }
+
+  /** The newest term that is known to be on disk, and so may be sent to peers. */
+  get durableTerm(): Term {
+    return this.#engine.durableTerm;
+  }
+
+  get commit(): Index {
+    return this.#engine.commit;
+  }
+
+  /** The end of the log, including entries that are not on disk yet. */
+  get last(): Cursor {
+    return this.#engine.last;
+  }
+
+  /** The newest known bound on staleness, or null. */
+  get fresh(): Fresh | null {
+    return this.#engine.fresh;
+  }
+
+  /** The current group time, in milliseconds. On a follower it is an estimate. */
+  get groupTime(): number {
+    return this.#engine.groupTime(this.#clock.now(), this.#clock.wallNow());
+  }
+
+  get clock(): ClockStatus {
+    if (!this.#engine.knowsTime(this.#clock.now())) return { groupTime: null, aheadMs: null };
+    const { groupTime } = this;
+    const leadMs = this.#port.calendarLead?.() ?? 0;
+    const aheadMs = Math.floor(this.#clock.wallNow()) - (groupTime - leadMs);
+    return leadMs === 0 ? { groupTime, aheadMs } : { groupTime, aheadMs, leadMs };
+  }
+
+  get dueLead(): CalendarLeadChange | null {
+    const previousMs = this.leads ? (this.#port.calendarLead?.() ?? null) : null;
+    if (previousMs === null) return null;
+    const leadMs = this.#engine.dueLead(this.#clock.now(), this.#clock.wallNow(), previousMs);
+    return leadMs === null ? null : { leadMs, previousMs };
+  }
+
+  /** True while a batch proposed on this node is being written. */
+  get proposing(): boolean {
+    return this.#proposing > 0;
+  }
+
+  /** The number of writes to the log that have not ended. */
+  get pendingWrites(): number {
+    return this.#pendingWrites;
+  }
+
+  /** The number of writes to the log that have succeeded. */
+  get finishedWrites(): number {
+    return this.#finishedWrites;
+  }
+
+  get isFull(): boolean {
+    return this.#engine.isFull;
+  }
+
+  /** True if this node is catching up, or if its leader has committed more entries. */
+  get lacksEntries(): boolean {
+    return this.#engine.lacksEntries;
+  }
+
+  termAt(index: Index): Term | undefined {
+    return this.#engine.termAt(index);
+  }
+
+  recent(first: Index, last: Index, maxBytes: number): readonly Entry[] | null {
+    return this.#engine.recent(first, last, maxBytes);
+  }
+
+  /** Passes an input to the engine and executes the resulting effects. */
+  step(input: Input): void {
+    if (this.#closed) return;
+    try {
+      for (const { peer, at } of this.#pulses.news()) this.#take({ type: 'pulse', peer, at });
+      this.#take(input);
+      const { last } = this.#engine;
+      if (last.index !== this.#last.index || last.term !== this.#last.term) {
+        this.#last = last;
+        this.#port.emit({ type: 'end', at: last });
+      }
+    } catch (error) {
+      this.#fault(error);
+    }
+  }
+
+  #take(input: Input): void {
+    const effects = this.#engine.step(this.#clock.now(), this.#clock.wallNow(), input);
+    let under: MemberKey | null = null;
+    for (const effect of effects) {
+      if (effect.type !== 'beat') this.#quiet = false;
+      // Handle the `rest` (quiescence) effect last, because a `role` effect for a new leader must first end the previous quiescence.
+      if (effect.type === 'rest') under = effect.under;
+      else this.#run(effect);
+    }
+    if (under !== null) this.#pulses.rest(under);
+  }
+
+  /**
+   * Appends the drafts and returns their entries, or null if this node does not lead.
+   *
+   * @param writers the other members that wait for the results.
+   */
+  propose(
+    drafts: readonly EntryDraft[],
+    writers: readonly MemberKey[] = [],
+    position?: ProposalPosition,
+  ): readonly Entry[] | null {
+    return this.#ask<readonly Entry[] | null>({ type: 'propose', drafts, writers, position }, null);
+  }
+
+  /**
+   * Returns the timestamp for a proposal that carries a `ProposalPosition`, or null if proposals are refused. The call may append a tick
+   * entry.
+   */
+  reserveStamp(): number | null {
+    return this.#ask<number | null>({ type: 'stamp' }, null);
+  }
+
+  /** @param stopped the answer to return if the node has stopped. */
+  #ask<Answer>(input: Input, stopped: Answer): Answer {
+    this.#answer = stopped;
+    this.step(input);
+    const answer = this.#answer as Answer;
+    this.#answer = null;
+    return answer;
+  }
+
+  /** Adds the time of sending, which may be long after the engine created the message. */
+  #dated(message: Message): Message {
+    switch (message.type) {
+      case 'heartbeat':
+        return this.#engine.agreesOnTime ? { ...message, time: this.groupTime } : message;
+      case 'heartbeat-reply':
+      case 'vote-reply':
+        return { ...message, clock: Math.max(1, Math.floor(this.#clock.wallNow())) };
+      default:
+        return message;
+    }
+  }
+
+  /** The open sync session, or null. */
+  get syncSession(): SessionView | null {
+    return this.#engine.session;
+  }
+
+  /** Entries up to here are on disk. */
+  get durable(): Index {
+    return this.#engine.durable;
+  }
+
+  /** Passes a sync session's request to the engine. Returns the reason for a refusal, or null. */
+  ask(request: SyncSessionRequest): string | null {
+    return this.#ask<string | null>(request, STOPPED);
+  }
+
+  /** Sets the newest agreed checkpoint on this node's disk, which a leader announces to lagging followers. */
+  announce(anchor: Anchor): void {
+    this.step({ type: 'anchor', anchor });
+  }
+
+  /**
+   * Compacts the log up to `through`, but never beyond the commit index or the announced checkpoint. The engine's view of the log shrinks
+   * immediately. A full disk fails with `STORAGE_FULL`, after which the call can be retried.
+   */
+  prune(through: Index, done: StoreCallback): void {
+    this.step({ type: 'prune', through });
+    this.#log.prunePrefix(this.#engine.base.index, (error) => {
+      if (error !== null && error.code !== 'STORAGE_FULL') this.#fault(error);
+      done(error);
+    });
+  }
+
+  /** Returns why the sync session may not install the checkpoint, or null. */
+  mayInstall(epoch: number, anchor: Anchor): string | null {
+    return this.#closed ? STOPPED : this.#engine.mayInstall(epoch, anchor);
+  }
+
+  /**
+   * Resets the log to a checkpoint that is complete and marked as agreed in the store. Returns the reason for a refusal, or null.
+   *
+   * @param configuration the active configuration entry at the checkpoint.
+   * @param stamp the group time at the checkpoint.
+   * @param done called when the reset has failed, or is durable and the checkpoint's entry is committed.
+   */
+  install(
+    epoch: number,
+    anchor: Anchor,
+    configuration: Entry,
+    stamp: number,
+    done: StoreCallback,
+  ): string | null {
+    this.#resetDone = done;
+    const refusal = this.ask({ type: 'session-install', epoch, anchor, configuration, stamp });
+    this.#resetDone = null;
+    return refusal;
+  }
+
+  /** Opens a session that repairs the state with this checkpoint or a newer one. Returns the reason for a refusal, or null. */
+  repair(anchor: Anchor): string | null {
+    return this.ask({ type: 'repair', anchor });
+  }
+
+  change(changes: readonly ConfigurationChange[], force: boolean, asOf?: Index): ChangeRefusal | Index {
+    const input = { type: 'change', changes, force, ...(asOf === undefined ? {} : { asOf }) } as const;
+    return this.#ask<ChangeRefusal | Index>(input, { reason: 'not-leader', text: STOPPED });
+  }
+
+  transfer(to: string | null): string | null {
+    return this.#ask<string | null>({ type: 'transfer', to }, STOPPED);
+  }
+
+  /** Sets the timer for the engine's next deadline. Called at the end of each event loop turn. */
+  arm(): void {
+    if (this.#closed) return;
+    const at = this.#pulses.wakeTime(this.#engine.nextDeadline());
+    if (this.#timer !== null && at >= this.#timerAt) return;
+    this.#timer?.cancel();
+    this.#timerAt = at;
+    this.#timer = this.#clock.setTimer(Math.max(0, at - this.#clock.now()), () => {
+      this.#timer = null;
+      this.#timerAt = Number.POSITIVE_INFINITY;
+      this.#quiet = true;
+      this.step({ type: 'tick' });
+      // A routine check of a quiescent group need not wake the group's other components.
+      if (!this.#quiet || this.dueLead !== null) this.#port.wake();
+      this.arm();
+    });
+  }
+
+  close(): void {
+    this.#closed = true;
+    this.#pulses.end();
+    this.#timer?.cancel();
+    this.#probe.close();
+  }
+
+  #run(effect: Exclude<Effect, { type: 'rest' }>): void {
+    switch (effect.type) {
+      case 'persist':
+        this.#persist(effect);
+        return;
+      case 'reset':
+        this.#reset(effect);
+        return;
+      case 'send':
+        this.#port.send(effect.to, this.#dated(effect.message));
+        return;
+      case 'proposed':
+        this.#answer = effect.entries;
+        return;
+      case 'stamp':
+        this.#answer = effect.stamp;
+        return;
+      case 'refused':
+        this.#answer = null;
+        return;
+      case 'session-answer':
+      case 'transfer-answer':
+        this.#answer = effect.refusal;
+        return;
+      case 'change-answer':
+        this.#answer = effect.answer;
+        return;
+      case 'read-log':
+        this.#log.read(effect.first, effect.last, effect.maxBytes, (error, entries) => {
+          if (error !== null && error.code !== 'STORAGE_RANGE') this.#fault(error);
+          this.step({ type: 'log-read', ticket: effect.ticket, entries: error === null ? entries : null });
+          this.#port.wake();
+        });
+        return;
+      case 'beat':
+        this.#pulses.beat(effect.to, effect.forMs);
+        return;
+      case 'role':
+        this.#pulses.end();
+        this.#port.emit(effect);
+        return;
+      default:
+        this.#port.emit(effect);
+    }
+  }
+
+  #persist(effect: Extract<Effect, { type: 'persist' }>): void {
+    const { seq, truncateFrom, entries, hardState } = effect;
+    const proposal = entries.length > 0 && this.leads;
+    if (truncateFrom !== null) this.#cut((truncateFrom - 1) as Index);
+    if (entries.length > 0) this.#port.emit({ type: 'written', entries });
+    if (proposal) this.#proposing += 1;
+    const write: LogWrite = {
+      ...(truncateFrom === null ? {} : { truncateFrom }),
+      ...(entries.length === 0 ? {} : { entries }),
+      ...(hardState === null ? {} : { hardState }),
+    };
+    this.#pendingWrites += 1;
+    this.#log.write(write, (error) => {
+      if (proposal) this.#proposing -= 1;
+      this.#settled(seq, error);
+    });
+  }
+
+  #reset(effect: Extract<Effect, { type: 'reset' }>): void {
+    const { seq, cursor, hardState, configuration } = effect;
+    const done = this.#resetDone;
+    this.#pendingWrites += 1;
+    this.#log.resetTo(cursor, hardState, configuration, (error) => {
+      this.#settled(seq, error);
+      done?.(error);
+    });
+  }
+
+  #settled(seq: number, error: SmaltiError | null): void {
+    this.#pendingWrites -= 1;
+    if (error === null) this.#finishedWrites += 1;
+    if (error === null) this.step({ type: 'persisted', seq });
+    else if (error.code === 'STORAGE_FULL') this.#full(seq);
+    else this.#fault(error);
+    this.#port.wake();
+  }
+
+  /** Reports a truncation, even if the same step appends enough entries to restore the log's length. */
+  #cut(index: Index): void {
+    const term = this.#engine.termAt(index);
+    if (term === undefined) return;
+    this.#last = { index, term };
+    this.#port.emit({ type: 'end', at: this.#last });
+  }
+
+  #full(seq: number): void {
+    this.step({ type: 'disk-full', seq, shape: shapeOf(this.#log) });
+    this.#probe.later();
+  }
+
+  #probed(error: SmaltiError | null): void {
+    if (this.#closed) return;
+    if (error?.code === 'STORAGE_FULL') {
+      this.#probe.later();
+      return;
+    }
+    if (error !== null) this.#fault(error);
+    else this.step({ type: 'space-back' });
+    this.#port.wake();
+  }
+
+  #fault(error: unknown): void {
+    if (this.#closed) return;
+    this.close();
+    if (error instanceof SmaltiError) {
+      this.#port.fail(error);
+      return;
+    }
+    const what = error instanceof InvariantError ? error.message : `unexpected: ${String(error)}`;
+    this.#port.fail(
+      new SmaltiError('STOPPED', `the node is stopping to protect its data: ${what}`, { cause: error }),
+    );
+  }
+}

@@ -1,0 +1,161 @@
+import type { Checkpointer } from '../checkpoints/checkpointer.ts';
+import type { Driver } from '../driver/driver.ts';
+import type { Applier } from '../machine/applier.ts';
+import type { SkipsInLog } from '../machine/skips-in-log.ts';
+import type { WorkSample, WorkSource } from '../status/stall-detector.ts';
+
+/** The components whose progress is measured. */
+export interface ReplicaWorkDeps {
+  readonly driver: Pick<
+    Driver,
+    'commit' | 'syncSession' | 'durable' | 'lacksEntries' | 'isFull' | 'pendingWrites' | 'finishedWrites'
+  >;
+  readonly applier: Pick<Applier, 'at' | 'paused' | 'stopped'>;
+  readonly checkpoints: Pick<Checkpointer, 'cutting' | 'pager' | 'isQuarantined' | 'isRepairFailing'> | null;
+  readonly skipsInLog: Pick<SkipsInLog, 'searchedEntries'>;
+  /** The views of a paged state. A state machine reads them while it rebuilds its own database. */
+  readonly views: { readonly coldReads: number } | undefined;
+}
+
+const NO_PROGRESS = {
+  writes: 0,
+  durable: 0,
+  commit: 0,
+  applied: 0,
+  searched: 0,
+  sync: 0,
+  fetched: 0,
+  arrivals: 0,
+  viewReads: 0,
+  cut: 0,
+};
+
+/** Returns true if the counter has changed since the previous sample. */
+type Moved = (counter: keyof typeof NO_PROGRESS) => boolean;
+
+/**
+ * Finds the work that a replica has not finished. A checkpoint, an install or a repair that advances counts as progress, but only for the
+ * work that waits for it.
+ */
+export class ReplicaWork implements WorkSource {
+  readonly #deps: ReplicaWorkDeps;
+  #counters = NO_PROGRESS;
+  #syncSteps = 0;
+  #fetches = 0;
+  #arrivals = 0;
+  /** True if the previous sample found a pending log write. */
+  #wasWriting = false;
+
+  constructor(deps: ReplicaWorkDeps) {
+    this.#deps = deps;
+  }
+
+  /** Records a step of a catch-up, an install or a repair. `hasFetched` is true if the step has stored missing data. */
+  syncAdvanced(hasFetched = false): void {
+    this.#syncSteps += 1;
+    if (hasFetched) this.#fetches += 1;
+  }
+
+  /** Records that more bytes of a large message from the leader have arrived. */
+  entriesArriving(): void {
+    this.#arrivals += 1;
+  }
+
+  get isBusy(): boolean {
+    return this.#mustStore() || this.#mustApply() || this.#mustCut();
+  }
+
+  sample(): ReturnType<WorkSource['sample']> {
+    const { driver, applier, checkpoints, skipsInLog, views } = this.#deps;
+    const before = this.#counters;
+    this.#counters = {
+      writes: driver.finishedWrites,
+      durable: driver.durable,
+      commit: driver.commit,
+      applied: applier.at.index,
+      searched: skipsInLog.searchedEntries,
+      sync: this.#syncSteps,
+      fetched: this.#fetches,
+      arrivals: this.#arrivals,
+      viewReads: views?.coldReads ?? 0,
+      cut: checkpoints?.cutting.steps ?? 0,
+    };
+    const moved: Moved = (counter) => this.#counters[counter] !== before[counter];
+    const store = this.#mustStore() ? this.#storing(moved) : null;
+    this.#wasWriting = driver.pendingWrites > 0;
+    return {
+      store,
+      apply: this.#mustApply() ? this.#applying(moved) : null,
+      checkpoint: this.#mustCut() ? this.#cutting(moved) : null,
+    };
+  }
+
+  #mustStore(): boolean {
+    const { driver } = this.#deps;
+    return driver.pendingWrites > 0 || driver.isFull || driver.lacksEntries;
+  }
+
+  #mustApply(): boolean {
+    return this.#deps.applier.at.index < this.#deps.driver.commit;
+  }
+
+  #mustCut(): boolean {
+    return this.#deps.checkpoints?.cutting.isIdle === false;
+  }
+
+  #storing(moved: Moved): WorkSample {
+    const { driver } = this.#deps;
+    // A nearly full disk may take the term and the vote again and again, but no entry.
+    const hasAdvanced = moved('durable') || (moved('writes') && !driver.lacksEntries && !driver.isFull);
+    if (driver.isFull) return { hasAdvanced, waitsFor: 'free disk space for its log' };
+    const catchUp = 'a catch-up, which needs its peers and its disk';
+    if (driver.pendingWrites > 0) {
+      // A write that began since the previous sample does not explain why entries are missing.
+      const isDiskAtFault = !driver.lacksEntries || (this.#wasWriting && !moved('writes'));
+      return { hasAdvanced, waitsFor: isDiskAtFault ? 'its disk to complete a write to the log' : catchUp };
+    }
+    return {
+      hasAdvanced:
+        hasAdvanced ||
+        moved('commit') ||
+        (moved('arrivals') && driver.syncSession === null) ||
+        this.#hasSynced(moved),
+      waitsFor: catchUp,
+    };
+  }
+
+  #applying(moved: Moved): WorkSample {
+    const cause = this.#applyingCause(moved);
+    return moved('applied') ? { ...cause, hasAdvanced: true } : cause;
+  }
+
+  #applyingCause(moved: Moved): WorkSample {
+    const { applier, checkpoints } = this.#deps;
+    if (applier.stopped)
+      return { hasAdvanced: false, waitsFor: 'a restart, because its state machine failed' };
+    // A node that starts without a state searches its log first, like any other.
+    const hasAdvanced = moved('searched') || this.#hasSynced(moved);
+    if (checkpoints?.isQuarantined) return { hasAdvanced, waitsFor: 'the repair of its state' };
+    if (applier.paused) return { hasAdvanced, waitsFor: 'the install of a checkpoint' };
+    if (checkpoints?.pager?.isWaiting) return this.#cutting(moved);
+    return { hasAdvanced: moved('searched'), waitsFor: 'its disk to read entries from the log' };
+  }
+
+  #hasSynced(moved: Moved): boolean {
+    // Each retry of a repair reads the same chunks again.
+    if (this.#deps.checkpoints?.isRepairFailing) return moved('fetched');
+    return moved('sync') || (this.#deps.applier.paused && moved('viewReads'));
+  }
+
+  #cutting(moved: Moved): WorkSample {
+    const { cutting, pager } = this.#deps.checkpoints ?? {};
+    if (cutting?.waitsForSpace) return { hasAdvanced: false, waitsFor: 'free disk space for a checkpoint' };
+    // The retries of a checkpoint that keeps failing get nowhere.
+    if (pager?.isFailing)
+      return { hasAdvanced: false, waitsFor: 'a checkpoint that does not fail (its log has the error)' };
+    return {
+      hasAdvanced: moved('cut') || cutting?.isThrottled === true,
+      waitsFor: 'its disk to write a checkpoint',
+    };
+  }
+}

@@ -1,0 +1,144 @@
+import { type ChunkName, type EntryName, type Index, type MemberKey, sameEntry } from '@smalti/core';
+import type { CheckpointReport } from '@smalti/wire';
+import type { GroupContext } from '../context/context.ts';
+
+function isSame(a: CheckpointReport | null, b: CheckpointReport): boolean {
+  return (
+    a !== null &&
+    a.cut?.marker === b.cut?.marker &&
+    a.cut?.root === b.cut?.root &&
+    a.format === b.format &&
+    a.machine === b.machine &&
+    a.wanted === b.wanted &&
+    a.gaveUp === b.gaveUp &&
+    (a.progress === undefined) === (b.progress === undefined) &&
+    isSameFailure(a.failed, b.failed)
+  );
+}
+
+function isSameFailure(a: EntryName | null, b: EntryName | null): boolean {
+  return a === null || b === null ? a === b : sameEntry(a, b);
+}
+
+/** A member's report, and whether it arrived over the current bond (peer connection). */
+interface ReceivedReport {
+  readonly report: CheckpointReport;
+  isPresent: boolean;
+}
+
+/**
+ * The reports that members send to their leader: the supported checkpoint format, the computed root hash, the supported machine version and any
+ * state machine failure.
+ *
+ * A report describes a state, not an event. It is sent in each new term, on each new connection, on every change, and repeatedly while a
+ * checkpoint awaits its outcome, so a lost message does no harm. Further progress alone does not count as a change; the next repeated
+ * report carries the progress.
+ */
+export class Reports {
+  readonly #context: Pick<GroupContext, 'consensus' | 'send' | 'wake'>;
+  readonly #everyMs: number;
+  #to: MemberKey | null = null;
+  #lastSent: CheckpointReport | null = null;
+  #term = 0;
+  #next = 0;
+  /** Leader only: the reports received in the current term, including its own. */
+  readonly #received = new Map<MemberKey, ReceivedReport>();
+  #ledIn = 0;
+
+  /** @param everyMs the interval at which a report is repeated, in milliseconds. */
+  constructor(context: Pick<GroupContext, 'consensus' | 'send' | 'wake'>, everyMs: number) {
+    this.#context = context;
+    this.#everyMs = everyMs;
+  }
+
+  /** Handles a new connection to the member. */
+  bonded(member: MemberKey): void {
+    if (member === this.#to) this.#lastSent = null;
+    this.unbonded(member);
+  }
+
+  /** Marks the member's report as outdated, because the member may reconnect running a different version of the program. */
+  unbonded(member: MemberKey): void {
+    const received = this.#received.get(member);
+    if (received !== undefined) received.isPresent = false;
+    this.#context.wake();
+  }
+
+  /** Sends the report to the leader if necessary. @returns the milliseconds until it must be sent again. */
+  sendIfDue(now: number, report: CheckpointReport): number {
+    const { leader, term } = this.#context.consensus;
+    // A leader that is re-elected has dropped the reports of its previous term.
+    if (leader !== this.#to || term !== this.#term) this.#lastSent = null;
+    this.#to = leader;
+    this.#term = term;
+    if (leader === null) return Number.POSITIVE_INFINITY;
+    const lasts =
+      report.cut !== null || report.wanted > 0 || (report.progress ?? report.gaveUp) !== undefined;
+    if (isSame(this.#lastSent, report) && (!lasts || now < this.#next)) {
+      return lasts ? this.#next - now : Number.POSITIVE_INFINITY;
+    }
+    const isSent = this.#context.send(leader, { type: 'checkpoint-report', ...report });
+    this.#lastSent = isSent ? report : null;
+    this.#next = now + this.#everyMs;
+    return isSent && !lasts ? Number.POSITIVE_INFINITY : this.#everyMs;
+  }
+
+  /** Receives a member's report, which is ignored unless this node leads. */
+  received(from: MemberKey, report: CheckpointReport): void {
+    if (!this.#context.consensus.leads) return;
+    this.keep(from, report);
+    this.#context.wake();
+  }
+
+  /** Leader only: stores the latest report of a member, or of this node. */
+  keep(from: MemberKey, report: CheckpointReport): void {
+    this.#forgetOtherTerms();
+    this.#received.set(from, { report, isPresent: true });
+  }
+
+  /** Drops a member's report. */
+  forget(member: MemberKey): void {
+    this.#received.delete(member);
+  }
+
+  /** Returns a member's latest report. */
+  get(member: MemberKey): CheckpointReport | null {
+    this.#forgetOtherTerms();
+    return this.#received.get(member)?.report ?? null;
+  }
+
+  /**
+   * Returns a member's latest report if it arrived over the current connection. An older report may come from a different version of the
+   * program.
+   */
+  present(member: MemberKey): CheckpointReport | null {
+    this.#forgetOtherTerms();
+    const received = this.#received.get(member);
+    return received?.isPresent === true ? received.report : null;
+  }
+
+  /** Returns the root hashes reported for the checkpoint at index `marker`. */
+  of(marker: Index): ReadonlyMap<MemberKey, ChunkName> {
+    this.#forgetOtherTerms();
+    const roots = new Map<MemberKey, ChunkName>();
+    for (const [key, { report }] of this.#received) {
+      if (report.cut?.marker === marker) roots.set(key, report.cut.root);
+    }
+    return roots;
+  }
+
+  /** The highest index for which a member has requested a checkpoint. */
+  get wanted(): Index {
+    this.#forgetOtherTerms();
+    let wanted = 0 as Index;
+    for (const { report } of this.#received.values()) if (report.wanted > wanted) wanted = report.wanted;
+    return wanted;
+  }
+
+  /** Drops the reports of earlier terms, which may be outdated. Members send them again. */
+  #forgetOtherTerms(): void {
+    const { term } = this.#context.consensus;
+    if (this.#ledIn !== term) this.#received.clear();
+    this.#ledIn = term;
+  }
+}

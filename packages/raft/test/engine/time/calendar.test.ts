@@ -1,0 +1,145 @@
+import type { Term } from '@smalti/core';
+import { describe, expect, it } from 'vitest';
+import type { Effect } from '../../../src/engine/io.ts';
+import type { Message } from '../../../src/engine/messages.ts';
+import { decodeCalendarLeadChange, leadIn, leadPayload } from '../../../src/engine/time/calendar.ts';
+import { jumpIn } from '../../../src/engine/time/time-jumps.ts';
+import { Bench, type BenchOptions, to } from '../support/engine-harness.ts';
+import { key } from '../support/members.ts';
+
+/** The correct wall time when the monotonic clock shows 0. */
+const RIGHT = 1_800_000_000_000;
+const HOUR_MS = 3_600_000;
+/** The offset of a clock that was never set. */
+const UNSET = -RIGHT + 1;
+const TERM = 2 as Term;
+
+/** The leader `a`, whose log was stamped two hours ahead. It has no reading of its voters' clocks yet. */
+class Leader extends Bench {
+  readonly #rounds = new Map<string, number>();
+
+  constructor(ownAheadMs: number, options: BenchOptions = {}) {
+    const tune = { hasCalendar: true, electionMinMs: 60_000, electionMaxMs: 60_001 };
+    super({ lastStamp: RIGHT + 2 * HOUR_MS, tune, ...options });
+    this.wallAhead = RIGHT + ownAheadMs;
+    const others = [...(options.voters ?? ['b', 'c']), ...(options.outgoing ?? [])].filter(
+      (id) => id !== 'a',
+    );
+    if (others.length > 0) this.#note(this.lead(...others));
+    else this.tick();
+    this.sync();
+    expect(this.engine.role).toBe('leader');
+  }
+
+  /** Starts a round of heartbeats, and lets voters answer with their clocks. The answers arrive `delayMs` after the clocks were read. */
+  report(aheadMs: Readonly<Record<string, number | null>>, delayMs = 0): void {
+    for (const id of Object.keys(aheadMs)) if (this.#rounds.has(id)) this.#reply(id, undefined);
+    this.#note(this.after(1_000));
+    const readAt = this.now;
+    this.now += delayMs;
+    for (const [id, ms] of Object.entries(aheadMs))
+      this.#reply(id, ms === null ? undefined : RIGHT + readAt + ms);
+  }
+
+  /** Returns the lead that the leader would log in place of `hours`, in whole minutes. */
+  dueMinutes(hours: number): number | null {
+    const due = this.engine.dueLead(this.now, this.now + this.wallAhead, hours * HOUR_MS);
+    return due === null ? null : Math.round(due / 60_000);
+  }
+
+  #note(effects: readonly Effect[]): void {
+    for (const id of ['b', 'c', 'd', 'e'])
+      for (const message of to(effects, id))
+        if (message.type === 'heartbeat') this.#rounds.set(id, message.round);
+  }
+
+  #reply(id: string, clock: number | undefined): void {
+    const round = this.#rounds.get(id);
+    this.hear(id, { type: 'heartbeat-reply', term: TERM, round, clock, match: 1, received: 1 } as Message);
+  }
+}
+
+describe('the lead of group time over calendar time', () => {
+  it('follows the clock of a sole voter in both directions', () => {
+    const leader = new Leader(0, { voters: ['a'] });
+    expect([0, 2, 5].map((hours) => leader.dueMinutes(hours))).toEqual([120, null, 120]);
+    leader.wallAhead += 3 * HOUR_MS;
+    expect([0, 2].map((hours) => leader.dueMinutes(hours))).toEqual([null, 0]);
+  });
+
+  it('ignores a sole voter whose clock was never set', () => {
+    const leader = new Leader(UNSET, { voters: ['a'] });
+    expect([0, 5].map((hours) => leader.dueMinutes(hours))).toEqual([null, null]);
+  });
+
+  const WRONG = 2 * HOUR_MS;
+  it.each([
+    ['all clocks are corrected', 0, { b: 0, c: 0 }, 120],
+    ['the leader and one voter are corrected, and the other is silent', 0, { b: 0 }, 120],
+    ['both followers are corrected', WRONG, { b: 0, c: 0 }, 120],
+    ['one clock is a day behind: the middle one decides', 0, { b: -24 * HOUR_MS, c: HOUR_MS }, 120],
+    ['one clock shows 1970, and the others are corrected', 0, { b: UNSET, c: 0 }, 120],
+    ['only the leader is behind', 0, { b: WRONG, c: WRONG }, null],
+    ['the leader is behind, and both voters are silent', 0, {}, null],
+    ['one voter is behind, and the other is silent', WRONG, { b: 0 }, null],
+    ['one clock shows 1970, and the other voter is silent', WRONG, { b: UNSET }, null],
+    ['the leader shows 1970, and one voter is behind', UNSET, { b: 0 }, null],
+    ['the leader is behind, and the voters send no clock', 0, { b: null, c: null }, null],
+  ])('with three voters, if %s', (_, own, others, minutes) => {
+    const leader = new Leader(own);
+    leader.report(others);
+    expect(leader.dueMinutes(0)).toBe(minutes);
+  });
+
+  it('shrinks only as far as a majority of the clocks has come', () => {
+    const leader = new Leader(WRONG);
+    leader.report({ b: 0 });
+    expect(leader.dueMinutes(2)).toBeNull();
+    leader.report({ b: 0, c: HOUR_MS });
+    expect(leader.dueMinutes(2)).toBe(60);
+  });
+
+  it('does not count learners', () => {
+    const leader = new Leader(0, { learners: ['d', 'e'] });
+    for (const id of ['d', 'e']) leader.step({ type: 'bonded', peer: key(id), boot: '1' });
+    leader.report({ d: 0, e: 0 });
+    expect(leader.dueMinutes(0)).toBeNull();
+  });
+
+  it('needs a majority of both sets of a joint configuration', () => {
+    const leader = new Leader(0, { voters: ['a', 'b', 'c'], outgoing: ['a', 'd', 'e'] });
+    leader.step({ type: 'bonded', peer: key('d'), boot: '1' });
+    leader.report({ b: 0, c: 0 });
+    expect(leader.dueMinutes(0)).toBeNull();
+    leader.report({ b: 0, d: 0 });
+    expect(leader.dueMinutes(0)).toBe(120);
+  });
+
+  it('does not mistake late replies for clocks that are behind', () => {
+    const leader = new Leader(0, { lastStamp: RIGHT });
+    leader.report({ b: 0, c: 0 }, 5_000);
+    expect(leader.dueMinutes(0)).toBeNull();
+  });
+
+  it.each([
+    ['has not answered for a while', (leader: Leader) => leader.after(10_001)],
+    ['has disconnected', (leader: Leader) => leader.step({ type: 'unbonded', peer: key('b') })],
+  ])('no longer counts a voter that %s', (_, silence) => {
+    const leader = new Leader(0);
+    leader.report({ b: 0 });
+    expect(leader.dueMinutes(0)).toBe(120);
+    silence(leader);
+    expect(leader.dueMinutes(0)).toBeNull();
+  });
+});
+
+it('a tick has the new and the previous lead after its jump, in eight bytes each', () => {
+  const sample = Uint8Array.from(Buffer.from('000000000000000000dd6d000000000080ee360000000000', 'hex'));
+  const change = { leadMs: 2 * HOUR_MS, previousMs: HOUR_MS };
+  expect(leadPayload(change)).toEqual(sample);
+  expect([decodeCalendarLeadChange(sample), decodeCalendarLeadChange(sample.subarray(0, 8))]).toEqual([
+    change,
+    null,
+  ]);
+  expect([jumpIn(sample), leadIn(sample), leadIn(sample.subarray(0, 8))]).toEqual([0, 2 * HOUR_MS, null]);
+});

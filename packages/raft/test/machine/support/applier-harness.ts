@@ -1,0 +1,214 @@
+import {
+  CheckedMachine,
+  type ClusterId,
+  DEFAULT_CHECKPOINT_FORMAT,
+  decodeMarker,
+  type Entry,
+  type EntryDraft,
+  EntryKind,
+  encodeEnvelope,
+  encodeGenesis,
+  encodeMarker,
+  Framer,
+  fromHex,
+  type GroupId,
+  type Hasher,
+  type Index,
+  type Marker,
+  type NetworkId,
+  ORIGIN,
+  type PeerId,
+  payloadOf,
+  type SessionKey,
+  SessionTable,
+  type SmaltiError,
+  sessionKeyOf,
+  silentLogger,
+  type Term,
+  toClientSessionId,
+  toIncarnation,
+} from '@smalti/core';
+import { type SimNode, Simulation } from '@smalti/simulator';
+import { limitsOf } from '../../../src/api/defaults.ts';
+import { Admission } from '../../../src/calls/admission.ts';
+import { Commands } from '../../../src/calls/commands.ts';
+import { type Captured, captureState } from '../../../src/checkpoints/capture.ts';
+import { type GenesisEntry, openGenesisEntry } from '../../../src/bootstrap/bootstrap.ts';
+import { type AppliedState, Applier } from '../../../src/machine/applier.ts';
+import { SkipsInLog } from '../../../src/machine/skips-in-log.ts';
+import { Watches } from '../../../src/machine/watches.ts';
+import { ListMachine } from './list-machine.ts';
+
+export const CLUSTER = 'c'.repeat(32) as ClusterId;
+export const GROUP = 'e'.repeat(64) as GroupId;
+
+/** Entry 1 of a cluster of one node. */
+export function birthOf(hasher: Hasher, machineVersion = 1, ids = ['n1']): GenesisEntry {
+  const incarnation = toIncarnation('1'.repeat(32));
+  const voters = ids.map(
+    (id) => ({ id: id as PeerId, incarnation, address: id, preference: 'normal' }) as const,
+  );
+  const configuration = { voters, outgoing: [], learners: [] };
+  const payload = encodeGenesis({ cluster: CLUSTER, group: GROUP, configuration, machineVersion });
+  const draft = { kind: EntryKind.genesis, payload };
+  const [entry] = new Framer(CLUSTER, hasher).seal([draft], 1 as Index, 1 as Term, 1_000);
+  return openGenesisEntry((entry as Entry).frame, hasher);
+}
+
+export function keyNumber(n: number): SessionKey {
+  return sessionKeyOf(toClientSessionId(n.toString(16).padStart(32, '0')));
+}
+
+/** The id of a handle's client session. */
+const DRAWN = fromHex((1_000).toString(16).padStart(32, '0'));
+
+/** A log without a leader, which turns drafts into entries. */
+export class Script {
+  readonly born: GenesisEntry;
+  readonly entries: Entry[];
+  readonly #next = new Map<number, number>();
+
+  /** @param machineVersion the machine version at bootstrap. */
+  constructor(hasher: Hasher, machineVersion = 1, ids = ['n1']) {
+    this.born = birthOf(hasher, machineVersion, ids);
+    this.entries = [this.born.entry];
+  }
+
+  get last(): Index {
+    return this.entries.length as Index;
+  }
+
+  add(kind: EntryKind, payload: Uint8Array): Entry {
+    const drafts: EntryDraft[] = [{ kind, payload }];
+    const index = (this.last + 1) as Index;
+    const [entry] = this.born.framer.seal(drafts, index, 2 as Term, 1_000 + 10 * index);
+    this.entries.push(entry as Entry);
+    return entry as Entry;
+  }
+
+  /** Appends the next command of a client session. */
+  say(word: string, session = 1): Entry {
+    const sequence = (this.#next.get(session) ?? 0) + 1;
+    this.#next.set(session, sequence);
+    const opening = sequence === 1 ? this.last : null;
+    const place = { session: keyNumber(session), sequence, through: 0, opening };
+    const command = new TextEncoder().encode(word);
+    return this.add(
+      EntryKind.command,
+      encodeEnvelope({ type: 'command', ...place, part: 0, of: 1, command }),
+    );
+  }
+
+  /** Appends a late duplicate of a command. */
+  again(entry: Entry): Entry {
+    return this.add(entry.kind, payloadOf(entry));
+  }
+
+  mark(marker: Partial<Marker> = {}): Entry {
+    const { format = DEFAULT_CHECKPOINT_FORMAT } = marker;
+    return this.add(EntryKind.marker, encodeMarker({ format }));
+  }
+}
+
+/** A state machine and the replica that applies a script to it. */
+export class Applying {
+  readonly machine: ListMachine;
+  readonly node: SimNode;
+  readonly script: Script;
+  readonly commands: Commands;
+  readonly applier: Applier;
+  readonly watches = new Watches();
+  /** The states at all checkpoint marker entries. */
+  readonly markers: Captured[] = [];
+  readonly faults: SmaltiError[] = [];
+  readonly failures: unknown[] = [];
+
+  constructor(
+    script: Script,
+    options: {
+      sim?: Simulation;
+      from?: AppliedState;
+      batch?: number;
+      machine?: ListMachine;
+      window?: boolean;
+    } = {},
+  ) {
+    const { sim = new Simulation(), from = { at: ORIGIN, sessions: new SessionTable() } } = options;
+    const { batch = Number.POSITIVE_INFINITY, window = false } = options;
+    this.script = script;
+    this.machine = options.machine ?? new ListMachine();
+    this.node = sim.node(`n${sim.nodes.length}`);
+    const { clock, scheduler, hasher } = this.node.ports;
+    const limits = limitsOf();
+    const context = {
+      platform: { ...this.node.ports, random: { next: () => 0, bytes: () => DRAWN } } as never,
+      limits,
+      applied: () => this.applier.at,
+      offlineReason: () => null,
+      wake: () => {},
+    };
+    const admission = new Admission(clock, limits, {
+      isFull: false,
+      refusal: () => null,
+      late: () => null,
+    });
+    this.commands = new Commands('0'.repeat(16), context, admission);
+    const names = { group: GROUP, network: 'test' as NetworkId };
+    const read = (first: Index, last: Index): readonly Entry[] =>
+      script.entries.slice(first - 1, Math.min(last, first - 1 + batch));
+    const termAt = (index: Index) => script.entries[index - 1]?.term;
+    const skipsInLog = new SkipsInLog({
+      termAt,
+      get commit() {
+        return script.last;
+      },
+    });
+    skipsInLog.search(
+      { log: { base: ORIGIN, last: ORIGIN, read: () => {} }, scheduler },
+      0 as Index,
+      () => {},
+    );
+    skipsInLog.written(script.entries);
+    this.applier = new Applier({
+      machine: CheckedMachine.of(this.machine),
+      from,
+      framer: script.born.framer,
+      names,
+      commands: this.commands,
+      watches: this.watches,
+      skipsInLog,
+      platform: { clock, scheduler, logger: silentLogger },
+      driver: { recent: (first, last) => (window ? read(first, last) : null) },
+      log: {
+        read: (first, last, _maxBytes, done) => scheduler.nextTurn(() => done(null, read(first, last))),
+      },
+      fed: () => {},
+      passed: (entry) => {
+        if (entry.kind === EntryKind.marker) this.markers.push(this.#capture(entry, hasher));
+      },
+      applied: () => {},
+      failed: (error) => this.failures.push(error),
+      fault: (error) => this.faults.push(error),
+    });
+  }
+
+  #capture(entry: Entry, hasher: Hasher): Captured {
+    const { machine, script, applier } = this;
+    const log = { configurations: [script.born.entry] };
+    const { version, sessions } = applier;
+    const deps = { machine, version: version.now, sessions, genesisEntry: script.born, log, hasher };
+    return captureState(deps, decodeMarker(payloadOf(entry)), entry);
+  }
+
+  /** Applies the script up to `through`, by default all of it. */
+  async run(sim: Simulation, through: Index = this.script.last): Promise<this> {
+    this.applier.advance(through);
+    await sim.runUntil(() => this.applier.at.index >= through || this.applier.stopped, sim.now + 60_000);
+    return this;
+  }
+
+  /** The state snapshot taken at the last checkpoint marker entry. */
+  get captured(): Captured {
+    return this.markers.at(-1) as Captured;
+  }
+}
