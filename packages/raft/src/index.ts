@@ -33,6 +33,8 @@ export type {
   ReadyOptions,
   SmaltiNode,
 } from './api/group.ts';
+export type { ChangeOptions, LeaveOptions, Members, NewMember } from './api/members.ts';
+export type { MembershipPolicy, MembershipView, MemberView } from './api/membership-policy.ts';
 export type { FreeMemory, GroupMemory, MemoryUse } from './api/memory.ts';
 export type {
   CallOptions,
@@ -67,10 +69,9 @@ export type {
   RefusalStatus,
   StallStatus,
 } from './api/status.ts';
+export type { AnyStateSync, SyncStatus, SyncTotals } from './api/sync.ts';
 export type { GroupTopics, TopicInterest, TopicListener, TopicMessageId, TopicPeer } from './api/topics.ts';
 export type { Position, Reached, When } from './api/when.ts';
-export type { AnyStateSync } from './catch-up/strategy-codecs.ts';
-export type { SyncStatus, SyncTotals } from './catch-up/sync-counters.ts';
 export type { ChangeRefusalReason, MemberChange } from './engine/membership/membership.ts';
 export { type CalendarLeadChange, decodeCalendarLeadChange } from './engine/time/calendar.ts';
 export {
@@ -79,15 +80,7 @@ export {
   type TimingConflict,
   timingScale,
 } from './engine/timing.ts';
-export { isRolledBack } from './rollback/generation-record.ts';
-export type { ChangeOptions, LeaveOptions, Members, NewMember } from './members/members.ts';
-export {
-  type AutopilotOptions,
-  autopilot,
-  type MembershipPolicy,
-  type MembershipView,
-  type MemberView,
-} from './members/policy.ts';
+export { type AutopilotOptions, autopilot } from './members/policy.ts';
 export { createNode } from './node.ts';
 export { type ArchivedEntries, appendArchived } from './recovery/append-archived.ts';
 export {
@@ -100,6 +93,7 @@ export { bootstrapFromSurvivor } from './recovery/from-survivor.ts';
 export type { GroupStores } from './recovery/group-stores.ts';
 export { type FindRunningOptions, findRunning } from './recovery/running-members.ts';
 export { inspectSurvivor, type RootOf, type SurvivingReplica } from './recovery/surviving-replica.ts';
+export { isRolledBack } from './rollback/generation-record.ts';
 export { describeCatchUp } from './status/catch-up-text.ts';
 
 // Former names, which earlier releases exported.
@@ -131,10 +125,6 @@ export {
   decodeCalendarLeadChange as leadChangeIn,
 } from './engine/time/calendar.ts';
 export {
-  /** @deprecated Use `isRolledBack`. */
-  isRolledBack as wentBack,
-} from './rollback/generation-record.ts';
-export {
   /** @deprecated Use `bootstrapFromCheckpoint`. */
   bootstrapFromCheckpoint as foundFrom,
   /** @deprecated Use `continueFromCheckpoint`. */
@@ -150,3 +140,7 @@ export {
   /** @deprecated Use `SurvivingReplica`. */
   type SurvivingReplica as Remains,
 } from './recovery/surviving-replica.ts';
+export {
+  /** @deprecated Use `isRolledBack`. */
+  isRolledBack as wentBack,
+} from './rollback/generation-record.ts';

@@ -33,18 +33,18 @@ import {
   namedPeers,
   namingSignatures,
 } from './api/join-options.ts';
-import { checkStrategies, requireInstalling } from './catch-up/strategy-codecs.ts';
-import { type Restored, restore } from './checkpoints/restore.ts';
+import { settled } from './async/await-callback.ts';
 import { refuseHiddenLog, refuseOtherMachine } from './bootstrap/group-id-mismatch.ts';
 import { StoredClusters } from './bootstrap/stored-clusters.ts';
+import { checkStrategies, requireInstalling } from './catch-up/strategy-codecs.ts';
+import { type Restored, restore } from './checkpoints/restore.ts';
 import { checkedHooks } from './group/checked-hooks.ts';
 import { GroupFacade } from './group/group.ts';
 import { GroupRuntime } from './group/runtime.ts';
-import { settled } from './async/await-callback.ts';
 import { checkVersions } from './machine/active-version.ts';
-import { DirectoryMarks } from './rollback/rollback-detector.ts';
 import { autopilot } from './members/policy.ts';
 import { checkVoters } from './members/voter-count.ts';
+import { DirectoryMarks } from './rollback/rollback-detector.ts';
 
 /** The default interval between two rollback-detection marks while the data directory is being written, in milliseconds. */
 const MARK_EVERY_MS = 60_000;
@@ -214,7 +214,7 @@ class Node implements SmaltiNode {
       platform,
       transport,
       log,
-      marks: this.#marks,
+      rollbackDetector: this.#marks,
       machine,
       // After a failed join the machine stays with the caller, who may try again.
       closeMachine: () => (isJoined ? machine.close() : undefined),

@@ -37,7 +37,6 @@ export const zones: readonly Zone[] = [
   { folder: 'packages/wire/src', portsOnly: true, mayImport: [core, 'protobufjs'] },
 
   { folder: 'packages/raft/src/engine', portsOnly: true, mayImport: [core], mayImportTypesOf: [wire] },
-  // The folders around the engine may import each other, but without cycles.
   { folder: 'packages/raft/src', portsOnly: true, mayImport: ['packages/raft/src/engine', wire, core] },
 
   { folder: 'packages/simulator/src', portsOnly: true, mayImport: [core, anyLibrary] },
@@ -136,7 +135,7 @@ const layeredAtEveryDepth = ['collections', 'node', 'server', 'cli', 'backup'].m
 /** The rules for the folders in `src` of the large packages. */
 export const layout = {
   /** The packages whose README has a table of layers. */
-  layered: [...layeredAtEveryDepth, 'packages/core', 'packages/keyspace'],
+  layered: [...layeredAtEveryDepth, 'packages/core', 'packages/keyspace', 'packages/raft'],
   /** The packages in which subfolders have no cycles either. */
   withoutFolderCycles: layeredAtEveryDepth,
   /** The packages in which a folder has at most `maxFiles` files. */

@@ -31,11 +31,14 @@ const packages: readonly Package[] = [
     peerDependencies: core,
     devDependencies: core,
   }),
-  published('packages/raft', {
-    dependencies: { '@smalti/wire': 'workspace:^' },
-    peerDependencies: core,
-    devDependencies: core,
-  }),
+  {
+    readme: '## Source layout\n\n| `group/` |\n| `catch-up/` |\n| `engine/` |\n',
+    ...published('packages/raft', {
+      dependencies: { '@smalti/wire': 'workspace:^' },
+      peerDependencies: core,
+      devDependencies: core,
+    }),
+  },
   published('packages/simulator', { peerDependencies: core, devDependencies: core }),
   published('packages/platform-node', { peerDependencies: core, devDependencies: core }),
   published('packages/storage-memory', { peerDependencies: core, devDependencies: core }),
@@ -102,7 +105,7 @@ export function sampleRepo(changed: Readonly<Record<string, string>> = {}): Repo
 /** Returns the valid repository with some fields of a package's manifest changed. */
 export function sampleRepoWithManifest(folder: string, fields: Partial<Manifest>): Repository {
   const changed = packages.map((each) =>
-    each.folder === folder ? { folder, manifest: { ...each.manifest, ...fields } } : each,
+    each.folder === folder ? { ...each, manifest: { ...each.manifest, ...fields } } : each,
   );
   return { ...rest, packages: changed, files: sampleRepo().files };
 }

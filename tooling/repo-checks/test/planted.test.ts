@@ -19,6 +19,13 @@ it('finds nothing in a repository that obeys every rule', () => {
   expect(found(sampleRepo())).toEqual([]);
 });
 
+it('refuses an upward import of a type between the folders of raft', () => {
+  const path = 'packages/raft/src/catch-up/port.ts';
+  expect(found(sampleRepo({ [path]: `import type { group } from '../group/group.ts';` }))).toEqual([
+    expect.stringContaining(`${path}:1: catch-up/ may import only the folders below it`),
+  ]);
+});
+
 describe.each([
   ['core', 'packages/core/src/term.ts', ['@smalti/wire', 'node:fs', 'fs', 'ws']],
   ['wire', 'packages/wire/src/encode.ts', ['@smalti/raft', 'node:buffer', 'long']],

@@ -17,3 +17,6 @@ export interface AdminOperation {
   /** Null if the operation succeeded. */
   readonly error: SmaltiError | null;
 }
+
+/** The audit callback for administrative operations on this node, or null. */
+export type AuditCallback = ((order: AdminOperation) => void) | null;

@@ -21,13 +21,12 @@ import type {
   Term,
   Transport,
 } from '@smalti/core';
-import type { AnyStateSync } from '../catch-up/strategy-codecs.ts';
-import type { Members } from '../members/members.ts';
-import type { MembershipPolicy } from '../members/policy.ts';
 import type { AdminOperation } from './admin-operations.ts';
 import type { CheckpointOptions, CheckpointOwner } from './checkpoint-options.ts';
 import type { Checkpoints } from './checkpoints.ts';
 import type { EventOptions, GroupEvent } from './events.ts';
+import type { Members } from './members.ts';
+import type { MembershipPolicy } from './membership-policy.ts';
 import type { GroupMemory } from './memory.ts';
 import type { CallOptions, Limits, Platform, ReadOptions, Timing } from './options.ts';
 import type { CommandPreparer } from './preparer.ts';
@@ -35,6 +34,7 @@ import type { GroupQuestions } from './questions.ts';
 import type { RestoreRecord } from './restore-record.ts';
 import type { SkipOptions, SkippedCommand } from './skips.ts';
 import type { GroupStatus } from './status.ts';
+import type { AnyStateSync } from './sync.ts';
 import type { GroupTopics } from './topics.ts';
 import type { When } from './when.ts';
 

@@ -10,11 +10,11 @@ import type {
   Refusal,
   Term,
 } from '@smalti/core';
-import type { SyncStatus } from '../catch-up/sync-counters.ts';
 import type { CheckpointStatus } from './checkpoints.ts';
 import type { MemoryUse } from './memory.ts';
 import type { Role } from './options.ts';
 import type { MachineFailureStatus, SkippedCommand } from './skips.ts';
+import type { SyncStatus } from './sync.ts';
 
 /** A snapshot of a group's status on this node. It does not change after it is returned. */
 export interface GroupStatus {

@@ -14,15 +14,15 @@ import type { GroupMessage } from '@smalti/wire';
 import { callError, closed } from '../api/errors.ts';
 import type { CallOptions } from '../api/options.ts';
 import { waitFor } from '../api/wait-for.ts';
-import { type Bonds, keyOfBond } from '../peers/bonds.ts';
-import type { GroupContext } from '../context/context.ts';
 import { Retry } from '../async/retry.ts';
+import type { GroupContext } from '../context/context.ts';
 import type { RuntimeOptions } from '../context/runtime-options.ts';
 import type { Presences } from '../members/presences.ts';
+import { type Bonds, keyOfBond } from '../peers/bonds.ts';
 import { openGenesisEntry } from './bootstrap.ts';
+import type { Founding } from './bootstrap-decision.ts';
 import type { BootstrapWarning } from './bootstrap-warning.ts';
 import { DiscoveredAddresses } from './discovered-addresses.ts';
-import type { Founding } from './bootstrap-decision.ts';
 
 type GenesisMessage = Extract<GroupMessage, { type: 'birth' }>;
 type Context = Pick<GroupContext, 'self' | 'consensus' | 'note'>;

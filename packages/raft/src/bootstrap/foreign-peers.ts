@@ -1,8 +1,8 @@
 import { DEFAULT_BOND_LIMITS, type MemberKey, type Refusal, SmaltiError } from '@smalti/core';
-import { hasQuorum } from '../engine/state/quorum.ts';
-import type { GroupContext } from '../context/context.ts';
 import { Retry } from '../async/retry.ts';
+import type { GroupContext } from '../context/context.ts';
 import type { RuntimeOptions } from '../context/runtime-options.ts';
+import { hasQuorum } from '../engine/state/quorum.ts';
 import type { DiscoveredAddresses } from './discovered-addresses.ts';
 
 type Options = Pick<RuntimeOptions, 'named' | 'contacts' | 'identity' | 'platform' | 'timing'>;

@@ -1,10 +1,10 @@
 import { type Bond, type ClusterId, type Index, type Member, memberId, type PeerId } from '@smalti/core';
 import type { RestoreRecord } from '../api/restore-record.ts';
+import { Retry } from '../async/retry.ts';
+import type { GroupContext } from '../context/context.ts';
+import type { RuntimeOptions } from '../context/runtime-options.ts';
 import { hasQuorum } from '../engine/state/quorum.ts';
 import type { Bonds } from '../peers/bonds.ts';
-import type { GroupContext } from '../context/context.ts';
-import { Retry } from '../async/retry.ts';
-import type { RuntimeOptions } from '../context/runtime-options.ts';
 
 type Options = Pick<RuntimeOptions, 'restored' | 'named' | 'platform' | 'timing'>;
 type Context = Pick<GroupContext, 'self' | 'consensus' | 'note'>;

@@ -14,11 +14,11 @@ import {
 import { GROUP_PROTOCOL, type GroupMessage, OLDEST_GROUP_PROTOCOL } from '@smalti/wire';
 import type { CallOptions } from '../api/options.ts';
 import type { FoundingStatus } from '../api/status.ts';
-import { type Bonds, keyOfBond } from '../peers/bonds.ts';
 import type { GroupContext } from '../context/context.ts';
-import type { PeerWire } from '../peers/peer-wire.ts';
 import type { RuntimeOptions } from '../context/runtime-options.ts';
 import { EXTENSION_SINCE, type Presences } from '../members/presences.ts';
+import { type Bonds, keyOfBond } from '../peers/bonds.ts';
+import type { PeerWire } from '../peers/peer-wire.ts';
 import { Bootstrap, type GenesisEntry, genesisEntryIn } from './bootstrap.ts';
 import { BootstrapWarning } from './bootstrap-warning.ts';
 import { DiscoveryBootstrap } from './discovery-bootstrap.ts';

@@ -1,16 +1,7 @@
-import {
-  type Codec,
-  type Cursor,
-  type Index,
-  RejectCommand,
-  type SessionKey,
-  type SessionTable,
-  type SessionVerdict,
-  type SmaltiError,
-} from '@smalti/core';
+import { type Cursor, type Index, RejectCommand, type SmaltiError } from '@smalti/core';
 import { outOfOrder, rejected, replyGone, sequenceConsumed, unreadableResult } from '../api/errors.ts';
-import { repliedResults } from '../machine/result-copies.ts';
-import { type CommandResult, idOf, type Request, type Settlement } from './request.ts';
+import type { CommandResult } from '../machine/pending-commands.ts';
+import { idOf, type Request, type Settlement } from './request.ts';
 
 /** The end of a request: an error or a settlement. */
 export interface RequestEnd {
@@ -51,38 +42,4 @@ function endOfApplied(at: Cursor, results: readonly unknown[]): RequestEnd {
   const refused = results.flatMap((result, part) => (result instanceof RejectCommand ? [part] : []));
   const reason = results[refused[0] ?? 0] as RejectCommand;
   return { error: rejected(reason, refused, results.length), settlement: null };
-}
-
-/**
- * Looks up a sequence number's result in the session table. Returns null if the number is unused, and undefined if the session is
- * unknown.
- */
-export function lookUpResult(
-  sessions: SessionTable,
-  key: SessionKey,
-  sequence: number,
-  results: Codec<unknown>,
-): CommandResult | null | undefined {
-  const verdict = sessions.look(key, sequence);
-  if (verdict.type === 'unknown') return undefined;
-  return verdict.type === 'out-of-order' ? null : resultOfVerdict(verdict, results);
-}
-
-/** Converts the session table's verdict for a known session into a result. */
-export function resultOfVerdict(
-  verdict: Exclude<SessionVerdict, { type: 'unknown' }>,
-  codec: Codec<unknown>,
-): CommandResult | null {
-  if (verdict.type === 'next') return null;
-  if (verdict.type === 'open') return { type: 'filled' };
-  if (verdict.type !== 'replied') return verdict;
-  const { last, term, bytes } = verdict.reply;
-  try {
-    const results = repliedResults(bytes, codec);
-    return results.length === 0
-      ? { type: 'filled' }
-      : { type: 'applied', at: { index: last, term }, results };
-  } catch (cause) {
-    return { type: 'unreadable', cause };
-  }
 }

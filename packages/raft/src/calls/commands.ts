@@ -27,13 +27,13 @@ import {
 import type { CommandOptions } from '../api/group.ts';
 import type { CommandPreparer } from '../api/preparer.ts';
 import type { GroupContext } from '../context/context.ts';
+import type { CommandResult, PendingCommands } from '../machine/pending-commands.ts';
 import type { Admission } from './admission.ts';
 import { type ClientSession, OpenSessions, OwnSession } from './client-sessions.ts';
 import { endOf } from './command-results.ts';
 import { Deadlines } from './deadlines.ts';
 import type { HandleCalls } from './handle-calls.ts';
 import {
-  type CommandResult,
   ENVELOPE_BYTES,
   encodePlainRun,
   encodeSessionRun,
@@ -72,7 +72,7 @@ export type Explain = (outcome: Outcome, id: CommandId | null) => SmaltiError;
  * and is
  * never resent once it may have arrived.
  */
-export class Commands {
+export class Commands implements PendingCommands {
   /** Identifies this run of the process in envelopes that have no session. */
   readonly origin: string;
   readonly #context: Pick<GroupContext, 'platform' | 'limits' | 'applied' | 'offlineReason' | 'wake'>;

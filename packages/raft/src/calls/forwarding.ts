@@ -1,7 +1,7 @@
 import type { Index, MemberKey, Term } from '@smalti/core';
 import { MAX_BATCH_BYTES, MAX_BATCH_ENTRIES } from '../api/defaults.ts';
-import type { GroupContext } from '../context/context.ts';
 import type { Retry } from '../async/retry.ts';
+import type { GroupContext } from '../context/context.ts';
 import type { Backlog } from './backlog.ts';
 import type { Commands } from './commands.ts';
 import type { RefusalCause } from './forward-replies.ts';

@@ -8,10 +8,10 @@ import {
   type Term,
 } from '@smalti/core';
 import type { CommandPreparer, MachineFork, PreparationLimits } from '../api/preparer.ts';
+import type { Driver } from '../driver/driver.ts';
 import type { ProposalPosition } from '../engine/io.ts';
 import { leadIn } from '../engine/time/calendar.ts';
 import { jumpIn } from '../engine/time/time-jumps.ts';
-import type { Driver } from '../driver/driver.ts';
 import type { Applier } from '../machine/applier.ts';
 
 /** The maximum bytes of unapplied entries that are examined. If there are more, the leader waits until they are applied. */

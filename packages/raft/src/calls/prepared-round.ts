@@ -9,10 +9,10 @@ import {
 } from '@smalti/core';
 import { MAX_BATCH_BYTES } from '../api/defaults.ts';
 import type { CommandPreparer, PreparationLimits } from '../api/preparer.ts';
-import type { ProposalPosition } from '../engine/io.ts';
-import { inlinePrepareLimitMs, prepareLimitMs } from '../engine/timing.ts';
 import type { GroupContext } from '../context/context.ts';
 import type { RuntimeOptions } from '../context/runtime-options.ts';
+import type { ProposalPosition } from '../engine/io.ts';
+import { inlinePrepareLimitMs, prepareLimitMs } from '../engine/timing.ts';
 import type { Room } from './backlog.ts';
 import { type ForkedReplica, LogEndFork } from './log-end-fork.ts';
 

@@ -1,7 +1,6 @@
 import {
   type ByteWriter,
   type CommandId,
-  type Cursor,
   encodeEnvelope,
   type Index,
   MAX_RUN_PARTS,
@@ -104,16 +103,6 @@ export class Request implements Waiter {
     this.readsBefore = kind.type === 'given' && !kind.first ? 0 : (calls?.readsAsked ?? 0);
   }
 }
-
-/** The result of applying the command with a given sequence number on this node. */
-export type CommandResult =
-  | { readonly type: 'applied'; readonly at: Cursor; readonly results: readonly unknown[] }
-  /** The command was applied, but the result codec threw. */
-  | { readonly type: 'unreadable'; readonly cause: unknown }
-  /** The sequence number was consumed without effect. */
-  | { readonly type: 'filled' }
-  | { readonly type: 'gone' }
-  | { readonly type: 'out-of-order'; readonly next: number };
 
 /** Returns the outcome of a request that has not settled. */
 export function outcomeOf(request: Request): 'not-applied' | 'unknown' {

@@ -10,9 +10,9 @@ import {
   type Timer,
 } from '@smalti/core';
 import { LARGE_COMMAND_FACTOR } from '../api/defaults.ts';
+import type { GroupContext } from '../context/context.ts';
 import type { ProposalPosition } from '../engine/io.ts';
 import { slowCommandLimitMs } from '../engine/timing.ts';
-import type { GroupContext } from '../context/context.ts';
 import type { Backlog } from './backlog.ts';
 import { type ForkedReplica, LogEndFork } from './log-end-fork.ts';
 import { type Parked, ParkedSessions } from './parked-sessions.ts';

@@ -8,13 +8,14 @@ import {
   type SmaltiError,
   type Timer,
 } from '@smalti/core';
+import type { AnyStateSync, SyncStatus } from '../api/sync.ts';
 import type { SessionEnd } from '../engine/io.ts';
 import { MAX_PAUSE_MS } from './bounds.ts';
 import type { HostContext } from './host-context.ts';
 import { HostedSession, type SessionEnding } from './hosted-session.ts';
 import type { EngineSession } from './port.ts';
-import type { AnyStateSync, StrategyCodecs } from './strategy-codecs.ts';
-import type { SyncCounters, SyncStatus } from './sync-counters.ts';
+import type { StrategyCodecs } from './strategy-codecs.ts';
+import type { SyncCounters } from './sync-counters.ts';
 
 /** A sync strategy with its codecs. */
 export interface StrategyWithCodecs {

@@ -1,8 +1,8 @@
 import type { Anchor, Cursor, Entry, Index, SmaltiError } from '@smalti/core';
 import type { Installer } from '../checkpoints/installer.ts';
+import type { Driver } from '../driver/driver.ts';
 import { votersOf } from '../engine/state/quorum.ts';
 import type { SessionView } from '../engine/view.ts';
-import type { Driver } from '../driver/driver.ts';
 import type { EngineSession, ExpectedCheckpoint } from './port.ts';
 
 type SessionDriver = Pick<Driver, 'syncSession' | 'durable' | 'configuration' | 'ask' | 'step'>;

@@ -1,8 +1,8 @@
 import type { EntryDraft } from '@smalti/core';
-import type { Gate } from './reentrancy-guard.ts';
 import type { LimitedWarnings } from './limited-warnings.ts';
 import type { PeerVersions } from './peer-versions.ts';
 import type { SyncPort } from './port.ts';
+import type { Gate } from './reentrancy-guard.ts';
 
 /** The services that the components of the sync host share. */
 export interface HostContext {

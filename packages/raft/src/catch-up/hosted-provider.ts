@@ -11,14 +11,15 @@ import {
   type SyncProvider,
   type SyncProviderContext,
 } from '@smalti/core';
+import type { AnyStateSync } from '../api/sync.ts';
 import { contextOf } from './contexts.ts';
 import { reasonOf } from './errors.ts';
-import { encodeFed } from './sync-entry-payload.ts';
 import type { HostContext } from './host-context.ts';
 import type { SyncEnvelope } from './port.ts';
 import { servedSnapshots } from './snapshot-view.ts';
-import type { AnyStateSync, StrategyCodecs } from './strategy-codecs.ts';
+import type { StrategyCodecs } from './strategy-codecs.ts';
 import { isPromise, StrategyInstance, THREW } from './strategy-instance.ts';
+import { encodeFed } from './sync-entry-payload.ts';
 
 /** Receives the messages that a sync provider does not consume. */
 export interface ProviderHost {

@@ -15,6 +15,7 @@ import type {
   SyncSession,
   SyncSessionContext,
 } from '@smalti/core';
+import type { AnyStateSync, SyncStatus } from '../api/sync.ts';
 import { CREDIT_FACTOR } from './bounds.ts';
 import { contextOf } from './contexts.ts';
 import { cannotSync, reasonOf, revoked } from './errors.ts';
@@ -25,9 +26,9 @@ import { SessionRequests } from './session-requests.ts';
 import { SessionWrites } from './session-writes.ts';
 import { writableSnapshots } from './snapshot-view.ts';
 import { StallTimer } from './stall-timer.ts';
-import type { AnyStateSync, StrategyCodecs } from './strategy-codecs.ts';
+import type { StrategyCodecs } from './strategy-codecs.ts';
 import { isPromise, StrategyInstance, THREW } from './strategy-instance.ts';
-import type { SyncCounters, SyncStatus } from './sync-counters.ts';
+import type { SyncCounters } from './sync-counters.ts';
 
 /** The result of a session that was not stopped from outside. */
 export type SessionEnding = { readonly done: Cursor } | { readonly failed: SmaltiError };

@@ -16,8 +16,8 @@ import type {
   SnapshotStore,
   SyncTiming,
 } from '@smalti/core';
-import type { SessionView } from '../engine/view.ts';
 import type { GroupContext } from '../context/context.ts';
+import type { SessionView } from '../engine/view.ts';
 
 /**
  * The Raft engine's interface to one sync session, which is identified by its epoch. A refused request returns a reason and changes

@@ -4,15 +4,11 @@ import {
   checkedCodec,
   missingMethod,
   SmaltiError,
-  type StateSync,
   synchronous,
 } from '@smalti/core';
+import type { AnyStateSync } from '../api/sync.ts';
 import { MAX_STRATEGIES, MAX_VERSIONS } from './bounds.ts';
 import type { SyncOffer } from './port.ts';
-
-/** A sync strategy of any type. The host never inspects its state machine or messages. */
-// biome-ignore lint/suspicious/noExplicitAny: contexts and messages go through to the strategy's own types
-export type AnyStateSync = StateSync<any, any>;
 
 const NAME = /^[A-Za-z0-9._-]{1,64}$/;
 const MAX_VERSION = 65_535;

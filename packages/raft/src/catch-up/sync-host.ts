@@ -7,19 +7,20 @@ import {
   type PeerId,
   SmaltiError,
 } from '@smalti/core';
-import type { SessionEnd } from '../engine/io.ts';
+import type { AnyStateSync, SyncStatus } from '../api/sync.ts';
 import type { SyncSessionEvent } from '../driver/driver.ts';
+import type { SessionEnd } from '../engine/io.ts';
 import { CatchUp } from './catch-up.ts';
 import { reasonOf } from './errors.ts';
-import { decodeFed } from './sync-entry-payload.ts';
-import { Gate } from './reentrancy-guard.ts';
 import type { HostContext } from './host-context.ts';
 import { HostedProvider } from './hosted-provider.ts';
 import { LimitedWarnings } from './limited-warnings.ts';
 import { PeerVersions } from './peer-versions.ts';
 import type { EngineSession, SyncEnvelope, SyncOffer, SyncPort } from './port.ts';
-import { type AnyStateSync, checkStrategies, isStrategyName, StrategyCodecs } from './strategy-codecs.ts';
-import { SyncCounters, type SyncStatus } from './sync-counters.ts';
+import { Gate } from './reentrancy-guard.ts';
+import { checkStrategies, isStrategyName, StrategyCodecs } from './strategy-codecs.ts';
+import { SyncCounters } from './sync-counters.ts';
+import { decodeFed } from './sync-entry-payload.ts';
 
 export interface SyncHostOptions {
   /**

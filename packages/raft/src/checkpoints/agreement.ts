@@ -13,11 +13,11 @@ import {
   type MemberKey,
   type Term,
 } from '@smalti/core';
-import { hasQuorum, quorumIsLost, votersOf } from '../engine/state/quorum.ts';
 import type { GroupContext } from '../context/context.ts';
+import { hasQuorum, quorumIsLost, votersOf } from '../engine/state/quorum.ts';
+import type { Reports } from '../members/member-reports.ts';
 import type { CheckpointsInLog, OpenMarker } from './checkpoints-in-log.ts';
 import { type MarkerRules, msUntilMarker } from './marker-policy.ts';
-import type { Reports } from '../members/member-reports.ts';
 
 /** The settings by which a leader schedules and abandons checkpoints. */
 export interface AgreementRules extends MarkerRules {

@@ -21,8 +21,8 @@ import {
   walkTree,
 } from '@smalti/core';
 import { call, nextTurn, type Steps } from '@smalti/core/steps';
-import { configurationOf } from '../engine/log/log.ts';
 import { type GenesisEntry, openGenesisEntry } from '../bootstrap/bootstrap.ts';
+import { configurationOf } from '../engine/log/log.ts';
 
 /** The milliseconds of reading after which the reader yields to the event loop. */
 const SLICE_MS = 5;

@@ -26,16 +26,17 @@ import type { CheckpointReport } from '@smalti/wire';
 import type { CheckedCheckpoints } from '../api/checkpoint-options.ts';
 import type { CheckpointEvent, CheckpointStatus } from '../api/checkpoints.ts';
 import type { Distrust } from '../api/errors.ts';
-import { isVoter } from '../engine/state/quorum.ts';
 import type { GroupContext } from '../context/context.ts';
 import type { Driver } from '../driver/driver.ts';
+import { isVoter } from '../engine/state/quorum.ts';
 import type { SkipsInLog } from '../machine/skips-in-log.ts';
+import type { Reports } from '../members/member-reports.ts';
 import { Agreement } from './agreement.ts';
 import type { Captured } from './capture.ts';
 import { CheckpointWaiters } from './checkpoint-waiters.ts';
+import { Cutting } from './checkpoint-writer.ts';
 import { type CheckpointStart, CheckpointsInLog, type OpenMarker } from './checkpoints-in-log.ts';
 import { findLostChunks } from './chunk-check.ts';
-import { Cutting } from './checkpoint-writer.ts';
 import type { RepairPort } from './damage-repair.ts';
 import { DamageWatch } from './damage-watch.ts';
 import { KEPT_CHECKPOINTS, KeptCheckpoints } from './kept-checkpoints.ts';
@@ -43,7 +44,6 @@ import { joinsLog } from './local-repair.ts';
 import { Pager, type PagerDeps } from './pager.ts';
 import { Pruner } from './pruner.ts';
 import { Quarantine } from './quarantine.ts';
-import type { Reports } from '../members/member-reports.ts';
 import { UnsavedStates } from './unsaved-states.ts';
 
 /** The dependencies of the checkpointer. */

@@ -1,5 +1,5 @@
 import { type Anchor, backoffMs } from '@smalti/core';
-import type { SyncStatus } from '../catch-up/sync-counters.ts';
+import type { SyncStatus } from '../api/sync.ts';
 
 /** The installer and the sync sessions, as the repair of a damaged state sees them. */
 export interface RepairPort {

@@ -9,10 +9,11 @@ import {
 import { call, run, type Steps } from '@smalti/core/steps';
 import type { Driver } from '../driver/driver.ts';
 import type { Applier } from '../machine/applier.ts';
+import { discard } from '../machine/machine-calls.ts';
 import { CheckpointReader } from './checkpoint-reader.ts';
 import { findLostChunks, removeIntact } from './chunk-check.ts';
 import { EarlyLoad } from './early-load.ts';
-import { discard, type InitialState, type Loaded, loadSteps } from './load.ts';
+import { type InitialState, type Loaded, loadSteps } from './load.ts';
 import { joinsLog, type LocalAttempt, type LocalRepairDeps, loadOwnState } from './local-repair.ts';
 
 /** How long chunks stay leased for an install that makes no progress, in milliseconds. */

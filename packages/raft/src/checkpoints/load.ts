@@ -3,7 +3,6 @@ import {
   type CheckpointRoot,
   type CheckpointView,
   type CheckpointViews,
-  type Cursor,
   type Entry,
   invariant,
   machineError,
@@ -18,27 +17,18 @@ import {
 } from '@smalti/core';
 import type { Steps } from '@smalti/core/steps';
 import type { GenesisEntry } from '../bootstrap/bootstrap.ts';
+import type { InstallableState } from '../machine/machine-calls.ts';
 import type { CheckpointReader, CheckpointReaderDeps } from './checkpoint-reader.ts';
 
 const SECTIONS: readonly string[] = Object.values(StateSection);
 
-/** A state that is ready to be installed. Its owner must install it, or pass it to {@link discard}. */
-interface LoadedState {
-  readonly sessions: SessionTable;
-  /** The state machine's snapshot. */
-  readonly machine: Snapshot;
-  /** Present with paging. `isOpened` is false if the machine has declined the view, and the items were appended to its snapshot. */
-  readonly paged?: { readonly view: CheckpointView; readonly isOpened: boolean };
-}
-
 /** The state before the first entry. With paging it is installed like a checkpoint, because the machine may hold an earlier process's data. */
-export interface InitialState extends LoadedState {
-  readonly anchor: { readonly at: Cursor };
+export interface InitialState extends InstallableState {
   readonly root: null;
 }
 
 /** A checkpoint that was read from the store and verified. With paging, the state machine's chunks are verified when they are read. */
-export interface Loaded extends LoadedState {
+export interface Loaded extends InstallableState {
   readonly anchor: Anchor;
   readonly root: CheckpointRoot;
   /** The total size of the checkpoint's chunks. A chunk counts once for each reference to it. */
@@ -141,12 +131,6 @@ export function initialState({
     machine: snapshot,
     paged: { view, isOpened: opened !== null },
   };
-}
-
-/** Releases a state that will not be installed. */
-export function discard({ machine, paged }: LoadedState): void {
-  machine.release();
-  paged?.view.release();
 }
 
 /** Returns true for the error of a load that has met a missing or damaged chunk. */

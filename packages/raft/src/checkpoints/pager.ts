@@ -12,8 +12,8 @@ import {
 import { run } from '@smalti/core/steps';
 import type { Paging } from '../api/checkpoint-options.ts';
 import type { PagingStatus } from '../api/checkpoints.ts';
-import { votersOf } from '../engine/state/quorum.ts';
 import type { GroupContext } from '../context/context.ts';
+import { votersOf } from '../engine/state/quorum.ts';
 import type { Applier } from '../machine/applier.ts';
 import type { Captured } from './capture.ts';
 import { verifyChunks } from './chunk-check.ts';

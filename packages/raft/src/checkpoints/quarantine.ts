@@ -8,9 +8,9 @@ import {
   showCursor,
 } from '@smalti/core';
 import { type Distrust, distrusted } from '../api/errors.ts';
-import { votersOf } from '../engine/state/quorum.ts';
 import type { GroupContext } from '../context/context.ts';
 import type { Driver } from '../driver/driver.ts';
+import { votersOf } from '../engine/state/quorum.ts';
 import { DamageRepair, type RepairPort } from './damage-repair.ts';
 import type { UnsavedStates } from './unsaved-states.ts';
 

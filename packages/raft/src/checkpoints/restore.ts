@@ -17,12 +17,12 @@ import {
   versionsOf,
 } from '@smalti/core';
 import { call, run, type Steps } from '@smalti/core/steps';
-import { configurationOf } from '../engine/log/log.ts';
 import { type GenesisEntry, openGenesisEntry } from '../bootstrap/bootstrap.ts';
+import { configurationOf } from '../engine/log/log.ts';
+import { discard } from '../machine/machine-calls.ts';
 import { CheckpointReader } from './checkpoint-reader.ts';
 import {
   canReplayFromStart,
-  discard,
   genesisEntrySteps,
   isDamage,
   isUnsupported,

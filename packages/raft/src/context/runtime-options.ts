@@ -12,15 +12,14 @@ import type {
   StoreIdentity,
   Transport,
 } from '@smalti/core';
+import type { AuditCallback } from '../api/admin-operations.ts';
 import type { CheckedCheckpoints } from '../api/checkpoint-options.ts';
 import type { GroupLimits } from '../api/defaults.ts';
+import type { MembershipPolicy } from '../api/membership-policy.ts';
 import type { Platform, Timing } from '../api/options.ts';
 import type { CommandPreparer } from '../api/preparer.ts';
 import type { RestoreRecord } from '../api/restore-record.ts';
-import type { AnyStateSync } from '../catch-up/strategy-codecs.ts';
-import type { DirectoryMarks } from '../rollback/rollback-detector.ts';
-import type { MembershipPolicy } from '../members/policy.ts';
-import type { AuditCallback } from '../members/run-audited.ts';
+import type { AnyStateSync } from '../api/sync.ts';
 
 /** The validated options and dependencies of a group's runtime. */
 export interface RuntimeOptions {
@@ -30,8 +29,6 @@ export interface RuntimeOptions {
   readonly platform: Platform;
   readonly transport: Transport;
   readonly log: GroupLog;
-  /** The generation marks that detect a rollback of the node's data directory. */
-  readonly marks: DirectoryMarks;
   readonly machine: AnyCheckedMachine;
   /** Closes the state machine. Returns undefined if there is nothing to wait for. */
   readonly closeMachine: () => Promise<void> | undefined;

@@ -18,6 +18,8 @@ import {
   type Timer,
 } from '@smalti/core';
 import type { ClockStatus } from '../api/status.ts';
+import { Retry } from '../async/retry.ts';
+import type { Consensus } from '../context/context.ts';
 import { Engine } from '../engine/engine.ts';
 import type { Effect, EngineRole, Input, LogShape, ProposalPosition } from '../engine/io.ts';
 import { configurationOf } from '../engine/log/log.ts';
@@ -28,9 +30,7 @@ import type { Fresh } from '../engine/state/substates.ts';
 import type { CalendarLeadChange } from '../engine/time/calendar.ts';
 import { pulseIntervalMs } from '../engine/timing.ts';
 import type { EngineView, PeerView, SessionView } from '../engine/view.ts';
-import type { Consensus } from '../context/context.ts';
 import { Pulses } from './keepalives.ts';
-import { Retry } from '../async/retry.ts';
 
 /** Even an idle group is checked at least once in this multiple of the maximum election timeout. */
 const QUIET_TIMEOUTS = 4;

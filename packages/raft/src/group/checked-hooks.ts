@@ -11,11 +11,11 @@ import {
 } from '@smalti/core';
 import type { DivergedStateSaver } from '../api/checkpoints.ts';
 import type { JoinOptions } from '../api/group.ts';
+import type { MembershipPolicy } from '../api/membership-policy.ts';
 import { checkedPreparer, type ReportMistake } from '../calls/checked-preparer.ts';
 import { reasonOf } from '../catch-up/errors.ts';
-import type { MemberChange } from '../engine/membership/membership.ts';
-import type { MembershipPolicy } from '../members/policy.ts';
 import type { RuntimeOptions } from '../context/runtime-options.ts';
+import type { MemberChange } from '../engine/membership/membership.ts';
 
 type Hooks = Pick<RuntimeOptions, 'preparer' | 'policy' | 'checkJoiner' | 'ordered' | 'bootstrapWarning'>;
 

@@ -1,6 +1,9 @@
 import type { Cursor, Index, MemberKey, SmaltiError, TransportGroup } from '@smalti/core';
 import type { CheckpointReport } from '@smalti/wire';
 import type { Distrust } from '../api/errors.ts';
+import type { Retry } from '../async/retry.ts';
+import type { GenesisEntry } from '../bootstrap/bootstrap.ts';
+import type { OwnCluster } from '../bootstrap/own-cluster.ts';
 import type { Admission } from '../calls/admission.ts';
 import type { Backlog } from '../calls/backlog.ts';
 import type { Commands } from '../calls/commands.ts';
@@ -12,39 +15,42 @@ import type { SyncChannels } from '../catch-up/sync-channel.ts';
 import type { SyncHost } from '../catch-up/sync-host.ts';
 import type { Checkpointer } from '../checkpoints/checkpointer.ts';
 import type { Installer } from '../checkpoints/installer.ts';
+import type { GroupContext } from '../context/context.ts';
+import type { RuntimeOptions } from '../context/runtime-options.ts';
+import type { Driver } from '../driver/driver.ts';
 import type { Message } from '../engine/messages.ts';
-import type { GenesisEntry } from '../bootstrap/bootstrap.ts';
-import type { OwnCluster } from '../bootstrap/own-cluster.ts';
 import type { Applier } from '../machine/applier.ts';
 import type { CommandSkipper } from '../machine/command-skipper.ts';
 import type { Watches } from '../machine/watches.ts';
-import type { GroupMarks } from '../rollback/generation-exchange.ts';
 import type { MemberMemory } from '../members/member-memory.ts';
 import type { MemberQuestions } from '../members/member-questions.ts';
 import type { MemberStalls } from '../members/member-stalls.ts';
 import type { Membership } from '../members/membership.ts';
 import type { Presences } from '../members/presences.ts';
-import type { Age } from '../status/staleness.ts';
+import type { Bonds } from '../peers/bonds.ts';
+import type { PeerWire } from '../peers/peer-wire.ts';
+import type { GroupMarks } from '../rollback/generation-exchange.ts';
+import type { DirectoryMarks } from '../rollback/rollback-detector.ts';
 import type { GroupEvents } from '../status/events.ts';
 import type { Health } from '../status/health.ts';
 import type { NodeState } from '../status/node-state.ts';
-import type { ReplicaWork } from './replica-work.ts';
+import type { Age } from '../status/staleness.ts';
 import type { StallDetector } from '../status/stall-detector.ts';
 import type { MemberTopics } from '../topics/member-topics.ts';
-import type { Bonds } from '../peers/bonds.ts';
-import type { GroupContext } from '../context/context.ts';
-import type { Driver } from '../driver/driver.ts';
 import type { Greetings } from './hello-exchange.ts';
-import type { PeerWire } from '../peers/peer-wire.ts';
-import type { Retry } from '../async/retry.ts';
-import type { RuntimeOptions } from '../context/runtime-options.ts';
+import type { ReplicaWork } from './replica-work.ts';
+
+/** The options of a group, with the rollback detector that all groups of a node share. */
+export interface GroupOptions extends RuntimeOptions {
+  readonly rollbackDetector: DirectoryMarks;
+}
 
 /**
  * All components of a group on this node, for the few files that need most of them: message routing, engine events and shutdown. A
  * component itself takes a {@link GroupContext} and the few other components that it needs.
  */
 export interface GroupComponents extends GroupContext {
-  readonly options: RuntimeOptions;
+  readonly options: GroupOptions;
   readonly health: Health;
   readonly events: GroupEvents;
   readonly nodeState: NodeState;

@@ -19,6 +19,7 @@ import type { Checkpoints, TakenCheckpoint } from '../api/checkpoints.ts';
 import { because, callError, indexPassed } from '../api/errors.ts';
 import type { EventOptions, GroupEvent } from '../api/events.ts';
 import type { CommandOutcome, Group, GroupHandle, SessionOptions } from '../api/group.ts';
+import type { Members } from '../api/members.ts';
 import type { GroupMemory } from '../api/memory.ts';
 import type { CallOptions } from '../api/options.ts';
 import type { GroupQuestions } from '../api/questions.ts';
@@ -27,14 +28,13 @@ import type { GroupStatus } from '../api/status.ts';
 import type { GroupTopics } from '../api/topics.ts';
 import { atOnce, checkCallOptions, checkSignal, waitFor } from '../api/wait-for.ts';
 import type { When } from '../api/when.ts';
+import { settled } from '../async/await-callback.ts';
 import { Handle } from '../calls/handle.ts';
 import { checkedId, type RequestKind, type Settle } from '../calls/request.ts';
-import type { Members } from '../members/members.ts';
 import { eventStream } from '../status/events.ts';
-import { statusOf } from './status.ts';
 import { GroupWhen } from '../status/when.ts';
 import type { GroupRuntime } from './runtime.ts';
-import { settled } from '../async/await-callback.ts';
+import { statusOf } from './status.ts';
 
 /** The error codes that mean that a command's outcome is known, although it has no result. */
 const KNOWN: ReadonlySet<ErrorCode> = new Set(['REJECTED', 'COMMAND_SKIPPED', 'REPLY_GONE']);

@@ -1,7 +1,7 @@
 import type { Bond } from '@smalti/core';
 import type { Greeting } from '@smalti/wire';
-import type { GroupMarks } from '../rollback/generation-exchange.ts';
 import type { PeerWire } from '../peers/peer-wire.ts';
+import type { GroupMarks } from '../rollback/generation-exchange.ts';
 
 /** The first group protocol version that has greetings (hello messages). */
 const GREETING_SINCE = 2;

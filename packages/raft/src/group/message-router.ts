@@ -2,8 +2,8 @@ import type { Bond, BondEvents, Lane, Refusal } from '@smalti/core';
 import type { GroupMessage } from '@smalti/wire';
 import { startedTwice } from '../api/errors.ts';
 import { bondedInput, keyOfBond } from '../peers/bonds.ts';
-import type { GroupComponents } from './components.ts';
 import { messageOf } from '../peers/peer-wire.ts';
+import type { GroupComponents } from './components.ts';
 
 /** The messages that only an initialized node can process. */
 type MemberBody = Exclude<

@@ -7,29 +7,29 @@ import {
   type SnapshotStore,
 } from '@smalti/core';
 import type { CheckpointReport } from '@smalti/wire';
+import { Retry } from '../async/retry.ts';
+import type { GenesisEntry } from '../bootstrap/bootstrap.ts';
 import { captureMachine, captureState } from '../checkpoints/capture.ts';
 import { Checkpointer } from '../checkpoints/checkpointer.ts';
 import { Installer } from '../checkpoints/installer.ts';
 import { initialState } from '../checkpoints/load.ts';
-import { Reports } from '../members/member-reports.ts';
 import type { Restored } from '../checkpoints/restore.ts';
+import { Driver, type DriverEvent } from '../driver/driver.ts';
 import type { Effect } from '../engine/io.ts';
 import type { Message } from '../engine/messages.ts';
 import { awaitVotersMs, progressSampleMs } from '../engine/timing.ts';
-import type { GenesisEntry } from '../bootstrap/bootstrap.ts';
 import { Applier } from '../machine/applier.ts';
 import { CommandSkipper } from '../machine/command-skipper.ts';
 import { recordInitialItems } from '../machine/machine-calls.ts';
 import { SkipsInLog } from '../machine/skips-in-log.ts';
 import { Ticker } from '../machine/ticker.ts';
 import { VersionRaiser } from '../machine/version-raiser.ts';
+import { Reports } from '../members/member-reports.ts';
 import { MemberStalls } from '../members/member-stalls.ts';
-import { ReplicaWork } from './replica-work.ts';
 import { StallDetector } from '../status/stall-detector.ts';
 import { ClockWatch } from './clock-watch.ts';
 import type { GroupComponents, ReplicaComponents } from './components.ts';
-import { Driver, type DriverEvent } from '../driver/driver.ts';
-import { Retry } from '../async/retry.ts';
+import { ReplicaWork } from './replica-work.ts';
 
 /** The share of the heartbeat interval for which a leader delays a new commit index, in order to piggyback it on entries. */
 const COMMIT_DELAY = 1 / 20;
@@ -112,7 +112,7 @@ export class Replica implements ReplicaComponents {
       hasCalendar: options.machine.calendarLead !== undefined,
       leasesAreOrphaned: options.leasesAreOrphaned === true,
       isAlone: ownCluster.isFoundedAlone,
-      trustsLog: options.leadsAloneAtOnce === true && options.marks.isSure(log.group),
+      trustsLog: options.leadsAloneAtOnce === true && options.rollbackDetector.isSure(log.group),
     };
     return new Driver(engine, log, lastStamp, platform.clock, {
       emit: (event) => this.#onDriverEvent(event),

@@ -21,11 +21,14 @@ import { cannotBegin, catchingUp, offlineReasonOf, skipRefused, stalledReason } 
 import type { Platform, Role } from '../api/options.ts';
 import type { SkipOptions, SkippedCommand } from '../api/skips.ts';
 import type { Position } from '../api/when.ts';
+import { Retry } from '../async/retry.ts';
+import type { GenesisEntry } from '../bootstrap/bootstrap.ts';
+import { OwnCluster } from '../bootstrap/own-cluster.ts';
 import { Admission } from '../calls/admission.ts';
 import { Backlog } from '../calls/backlog.ts';
 import { rejectUndecodable } from '../calls/before-append.ts';
-import { Commands } from '../calls/commands.ts';
 import { EndedCalls } from '../calls/call-metrics.ts';
+import { Commands } from '../calls/commands.ts';
 import { Forwarding } from '../calls/forwarding.ts';
 import { PreparedRounds } from '../calls/prepared-round.ts';
 import { Proposals } from '../calls/proposals.ts';
@@ -34,35 +37,31 @@ import { SlowCommands } from '../calls/slow-commands.ts';
 import { SyncChannels } from '../catch-up/sync-channel.ts';
 import { SyncHost } from '../catch-up/sync-host.ts';
 import { genesisEntryOf, lastStampOf, type Restored } from '../checkpoints/restore.ts';
+import { BLANK, type Consensus } from '../context/context.ts';
 import type { ProposalPosition } from '../engine/io.ts';
-import type { GenesisEntry } from '../bootstrap/bootstrap.ts';
-import { OwnCluster } from '../bootstrap/own-cluster.ts';
 import { Watches } from '../machine/watches.ts';
-import { GroupMarks } from '../rollback/generation-exchange.ts';
-import { describeMissingVoters } from '../members/missing-voters.ts';
 import { MemberMemory } from '../members/member-memory.ts';
 import { MemberQuestions } from '../members/member-questions.ts';
 import { Membership } from '../members/membership.ts';
+import { describeMissingVoters } from '../members/missing-voters.ts';
 import { Presences } from '../members/presences.ts';
 import { runAudited } from '../members/run-audited.ts';
-import { Age } from '../status/staleness.ts';
+import { Bonds } from '../peers/bonds.ts';
+import { PeerWire } from '../peers/peer-wire.ts';
+import { GroupMarks } from '../rollback/generation-exchange.ts';
 import { describeCatchUp } from '../status/catch-up-text.ts';
 import { type CurrentGroupState, GroupEvents } from '../status/events.ts';
 import { Health } from '../status/health.ts';
 import { NodeState } from '../status/node-state.ts';
+import { Age } from '../status/staleness.ts';
 import { describeStall } from '../status/stall-detector.ts';
 import { ViewEvents } from '../status/view-events.ts';
 import { MemberTopics } from '../topics/member-topics.ts';
-import { Arrivals } from './message-router.ts';
-import { Bonds } from '../peers/bonds.ts';
-import type { GroupComponents } from './components.ts';
-import { BLANK, type Consensus } from '../context/context.ts';
-import { Endings } from './shutdown.ts';
+import type { GroupComponents, GroupOptions } from './components.ts';
 import { Greetings } from './hello-exchange.ts';
-import { PeerWire } from '../peers/peer-wire.ts';
+import { Arrivals } from './message-router.ts';
 import { Replica } from './replica.ts';
-import { Retry } from '../async/retry.ts';
-import type { RuntimeOptions } from '../context/runtime-options.ts';
+import { Endings } from './shutdown.ts';
 import { syncPortOf } from './sync-port.ts';
 
 /**
@@ -70,7 +69,7 @@ import { syncPortOf } from './sync-port.ts';
  * batched (proposals, reads, timers) is done once, at the end of the event loop turn.
  */
 export class GroupRuntime implements GroupComponents, CurrentGroupState {
-  readonly options: RuntimeOptions;
+  readonly options: GroupOptions;
   readonly self: MemberKey;
   readonly platform: Platform;
   readonly limits: GroupLimits;
@@ -109,7 +108,7 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
   #restored: Restored = { type: 'log' };
   #turnDue = false;
 
-  constructor(options: RuntimeOptions) {
+  constructor(options: GroupOptions) {
     const { machine, platform, limits, identity, log } = options;
     const { clock } = platform;
     this.options = options;
@@ -121,7 +120,7 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
       failed: (error) => this.replica?.applier.fail(error),
       releaseFailed: (error) => platform.logger.error(error.message),
     };
-    this.marks = new GroupMarks(options.marks, {
+    this.marks = new GroupMarks(options.rollbackDetector, {
       context: this,
       log,
       bonds: this.bonds,

@@ -15,8 +15,8 @@ import type { MachineFailureStatus } from '../api/skips.ts';
 import type { GroupStatus, MemberStatus } from '../api/status.ts';
 import { isVoter } from '../engine/state/quorum.ts';
 import type { EngineView } from '../engine/view.ts';
-import type { GroupComponents } from './components.ts';
 import { describeStall } from '../status/stall-detector.ts';
+import type { GroupComponents } from './components.ts';
 
 export function statusOf(group: GroupComponents): GroupStatus {
   const { self, options, health, commands, reads, bonds, memory, ownCluster, replica, sync } = group;

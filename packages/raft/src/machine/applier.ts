@@ -32,18 +32,17 @@ import {
   violated,
 } from '@smalti/core';
 import type { Platform } from '../api/options.ts';
-import { lookUpResult, resultOfVerdict } from '../calls/command-results.ts';
-import type { Commands } from '../calls/commands.ts';
-import type { CommandResult, Request } from '../calls/request.ts';
-import { discard, type InitialState, type Loaded } from '../checkpoints/load.ts';
+import type { Driver } from '../driver/driver.ts';
 import { leadIn } from '../engine/time/calendar.ts';
 import { jumpIn } from '../engine/time/time-jumps.ts';
-import type { Driver } from '../driver/driver.ts';
+import { VersionInForce } from './active-version.ts';
+import type { InstallableState } from './machine-calls.ts';
+import { applyAll, discard, installChecked } from './machine-calls.ts';
+import type { CommandResult, PendingCommands, PendingRequest } from './pending-commands.ts';
+import { lookUpResult, resultOfVerdict } from './pending-commands.ts';
 import { resultsFor } from './result-copies.ts';
-import { applyAll, installChecked } from './machine-calls.ts';
 import { type Part, RunAssembly } from './run-assembly.ts';
 import type { SkipAt, SkipsInLog } from './skips-in-log.ts';
-import { VersionInForce } from './active-version.ts';
 import type { Watches } from './watches.ts';
 
 /** The time limit for applying per event loop turn, in milliseconds, and the maximum bytes of entries read at once. */
@@ -75,7 +74,7 @@ export interface ApplierDeps {
   readonly from?: AppliedState;
   readonly framer: Framer;
   readonly names: { readonly group: GroupId; readonly network: NetworkId };
-  readonly commands: Commands;
+  readonly commands: PendingCommands;
   readonly watches: Watches;
   readonly skipsInLog: SkipsInLog;
   readonly platform: Pick<Platform, 'clock' | 'scheduler' | 'logger'>;
@@ -102,7 +101,7 @@ export class Applier {
   readonly version: VersionInForce;
   readonly #deps: ApplierDeps;
   readonly #machine: AnyCheckedMachine;
-  readonly #waiting: Commands;
+  readonly #waiting: PendingCommands;
   readonly #skipsInLog: SkipsInLog;
   readonly #watches: Watches;
   readonly #clock: Clock;
@@ -197,7 +196,7 @@ export class Applier {
    *
    * @returns false if the state machine has met a damaged chunk, so that it has no state until the next repair.
    */
-  install(state: Loaded | InitialState): boolean {
+  install(state: InstallableState): boolean {
     const machine = this.#machine;
     const { root, sessions } = state;
     const { at } = state.anchor;
@@ -462,7 +461,7 @@ export class Applier {
     return result;
   }
 
-  #ownOf(part: Part): Request | undefined {
+  #ownOf(part: Part): PendingRequest | undefined {
     if (part.type === 'command') return this.#waiting.find(part.session, part.sequence);
     return part.origin === this.#waiting.origin ? this.#waiting.fed(part.request) : undefined;
   }

@@ -18,8 +18,8 @@ import {
 import { callError, skipRefused } from '../api/errors.ts';
 import type { MachineFailureStatus, SkipOptions, SkippedCommand } from '../api/skips.ts';
 import { atOnce, waitFor } from '../api/wait-for.ts';
-import type { Reports } from '../members/member-reports.ts';
 import type { GroupContext } from '../context/context.ts';
+import type { Reports } from '../members/member-reports.ts';
 import type { MachineFailure } from './applier.ts';
 import type { SkipAt, SkipsInLog } from './skips-in-log.ts';
 

@@ -1,3 +1,4 @@
+import type { CheckpointRoot, CheckpointView, Cursor, SessionTable } from '@smalti/core';
 import {
   type AnyCheckedMachine,
   type ApplyContext,
@@ -12,7 +13,6 @@ import {
   StateSection,
 } from '@smalti/core';
 import { diagnosticsOf } from '@smalti/core/internal';
-import type { InitialState, Loaded } from '../checkpoints/load.ts';
 
 /**
  * Applies commands in order, with `applyBatch` if the state machine has it.
@@ -58,7 +58,7 @@ function applyOne<Command, Query, Result>(
  */
 export function installChecked(
   machine: AnyCheckedMachine,
-  { machine: snapshot, root, paged }: Loaded | InitialState,
+  { machine: snapshot, root, paged }: InstallableState,
   logger: Logger,
 ): void {
   invariant(isSnapshotStateMachine(machine), 'a machine that was captured can be replaced');
@@ -121,4 +121,22 @@ function countItems(machine: AnyCheckedMachine, version: number, logger: Logger)
   } finally {
     snapshot?.release();
   }
+}
+
+/** A state that is ready to be installed. Its owner must install it, or pass it to {@link discard}. */
+export interface InstallableState {
+  readonly anchor: { readonly at: Cursor };
+  /** Null for the state before the first entry. */
+  readonly root: CheckpointRoot | null;
+  readonly sessions: SessionTable;
+  /** The state machine's snapshot. */
+  readonly machine: Snapshot;
+  /** Present with paging. `isOpened` is false if the machine has declined the view, and the items were appended to its snapshot. */
+  readonly paged?: { readonly view: CheckpointView; readonly isOpened: boolean };
+}
+
+/** Releases a state that will not be installed. */
+export function discard({ machine, paged }: InstallableState): void {
+  machine.release();
+  paged?.view.release();
 }

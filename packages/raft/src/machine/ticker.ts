@@ -6,8 +6,8 @@ import {
   type StateMachine,
   type Timer,
 } from '@smalti/core';
-import { leadPayload } from '../engine/time/calendar.ts';
 import type { GroupContext } from '../context/context.ts';
+import { leadPayload } from '../engine/time/calendar.ts';
 
 /** The minimum interval between tick entries, in milliseconds. It does not apply to a tick that a read is waiting for. */
 const TICK_GAP_MS = 25;

@@ -7,9 +7,9 @@ import {
   membersOf,
   type Term,
 } from '@smalti/core';
-import type { Reports } from '../members/member-reports.ts';
-import type { GroupContext } from '../context/context.ts';
 import type { Retry } from '../async/retry.ts';
+import type { GroupContext } from '../context/context.ts';
+import type { Reports } from '../members/member-reports.ts';
 import type { VersionInForce } from './active-version.ts';
 
 /** The services that {@link VersionRaiser} needs from its group. */

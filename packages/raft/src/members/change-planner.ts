@@ -9,6 +9,9 @@ import {
   memberId,
   membersOf,
 } from '@smalti/core';
+import { Retry } from '../async/retry.ts';
+import type { GroupContext } from '../context/context.ts';
+import type { RuntimeOptions } from '../context/runtime-options.ts';
 import {
   type ChangeRefusal,
   type ConfigurationChange,
@@ -17,9 +20,6 @@ import {
 } from '../engine/membership/membership.ts';
 import { hasQuorum, isVoter } from '../engine/state/quorum.ts';
 import type { EngineView } from '../engine/view.ts';
-import type { GroupContext } from '../context/context.ts';
-import { Retry } from '../async/retry.ts';
-import type { RuntimeOptions } from '../context/runtime-options.ts';
 import { voteRank } from './policy.ts';
 import { isCaughtUp, type MemberFacts } from './policy-runner.ts';
 import type { Presences } from './presences.ts';

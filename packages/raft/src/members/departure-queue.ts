@@ -1,8 +1,8 @@
 import type { Index, MemberKey } from '@smalti/core';
+import type { GroupContext } from '../context/context.ts';
 import type { ChangeRefusal } from '../engine/membership/membership.ts';
 import { isVoter } from '../engine/state/quorum.ts';
 import type { EngineView } from '../engine/view.ts';
-import type { GroupContext } from '../context/context.ts';
 import type { ChangePlanner, Retirement } from './change-planner.ts';
 import type { MemberFacts } from './policy-runner.ts';
 

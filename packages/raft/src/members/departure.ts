@@ -7,14 +7,14 @@ import {
   SmaltiError,
 } from '@smalti/core';
 import { callError } from '../api/errors.ts';
+import type { LeaveOptions } from '../api/members.ts';
+import { Retry } from '../async/retry.ts';
+import type { GroupContext } from '../context/context.ts';
+import type { RuntimeOptions } from '../context/runtime-options.ts';
 import { hasQuorum, isObserver, isVoter, votersOf } from '../engine/state/quorum.ts';
 import { closeLimitMs, closeStallMs, voterCloseStallMs } from '../engine/timing.ts';
-import type { GroupContext } from '../context/context.ts';
-import { Retry } from '../async/retry.ts';
-import type { RuntimeOptions } from '../context/runtime-options.ts';
 import { hasSpareVoter } from './change-planner.ts';
 import type { MemberRequests } from './member-requests.ts';
-import type { LeaveOptions } from './members.ts';
 import type { MemberFacts } from './policy-runner.ts';
 import type { Presences } from './presences.ts';
 

@@ -1,8 +1,8 @@
 import { type Index, keyOf, memberId, memberIncarnation, membersOf, type SmaltiError } from '@smalti/core';
-import type { EngineView } from '../engine/view.ts';
-import type { GroupContext } from '../context/context.ts';
 import { Retry } from '../async/retry.ts';
+import type { GroupContext } from '../context/context.ts';
 import type { RuntimeOptions } from '../context/runtime-options.ts';
+import type { EngineView } from '../engine/view.ts';
 import type { MemberRequests } from './member-requests.ts';
 
 /** The joiner's callbacks. */

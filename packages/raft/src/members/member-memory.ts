@@ -1,9 +1,9 @@
 import { type Bond, type MemberKey, memberId, type PeerId, SmaltiError } from '@smalti/core';
 import type { Memory } from '@smalti/wire';
 import type { FreeMemory, GroupMemory, MemoryUse } from '../api/memory.ts';
+import type { GroupContext } from '../context/context.ts';
 import { isVoter, votersOf } from '../engine/state/quorum.ts';
 import { type Bonds, keyOfBond } from '../peers/bonds.ts';
-import type { GroupContext } from '../context/context.ts';
 import type { PeerWire } from '../peers/peer-wire.ts';
 
 /** The first group protocol version that has memory reports. */

@@ -1,8 +1,8 @@
 import { type Bond, keyOf, membersOf, type PeerId, SmaltiError } from '@smalti/core';
 import { type GroupMessage, MAX_QUESTION_BYTES } from '@smalti/wire';
 import type { Answerer, GroupQuestions } from '../api/questions.ts';
-import type { Bonds } from '../peers/bonds.ts';
 import type { GroupContext } from '../context/context.ts';
+import type { Bonds } from '../peers/bonds.ts';
 import type { PeerWire } from '../peers/peer-wire.ts';
 
 /** The first group protocol version that supports application-defined questions between members. */

@@ -1,10 +1,10 @@
 import { backoffMs, type Index, keyOf, type MemberKey, memberId } from '@smalti/core';
 import type { StallStatus } from '../api/status.ts';
-import { hasQuorum } from '../engine/state/quorum.ts';
-import type { ElectionTiming } from '../engine/timing.ts';
+import { Retry } from '../async/retry.ts';
 import type { GroupContext } from '../context/context.ts';
 import type { Driver } from '../driver/driver.ts';
-import { Retry } from '../async/retry.ts';
+import { hasQuorum } from '../engine/state/quorum.ts';
+import type { ElectionTiming } from '../engine/timing.ts';
 import type { GroupEvents } from '../status/events.ts';
 import type { Health } from '../status/health.ts';
 import { describeStall } from '../status/stall-detector.ts';

@@ -1,107 +1,30 @@
 import {
   type ClusterId,
-  type Incarnation,
   type Index,
   isAddress,
   MAX_ADDRESS_BYTES,
   type Member,
   membersOf,
-  type PeerId,
-  type Preference,
   SmaltiError,
   type Transport,
   toIncarnation,
   toPeerId,
 } from '@smalti/core';
 import { MAX_MEMBER_CHANGES } from '@smalti/wire';
-import type { AdminOperation, AdminOperationOptions } from '../api/admin-operations.ts';
+import type { AdminOperation, AdminOperationOptions, AuditCallback } from '../api/admin-operations.ts';
+import type { ChangeOptions, LeaveOptions, Members, NewMember } from '../api/members.ts';
 import type { CallOptions } from '../api/options.ts';
 import { checkCallOptions } from '../api/wait-for.ts';
-import type { MemberChange } from '../engine/membership/membership.ts';
 import type { GroupContext } from '../context/context.ts';
+import type { MemberChange } from '../engine/membership/membership.ts';
 import type { MemberRequests } from './member-requests.ts';
-import { type AuditCallback, describeChanges, runAudited } from './run-audited.ts';
+import { describeChanges, runAudited } from './run-audited.ts';
 import { checkVoters } from './voter-count.ts';
-
-/** Options for a membership change. */
-export interface ChangeOptions extends AdminOperationOptions {
-  /** Makes the change even if it is risky: the new voters are unreachable or far behind, or the leader removes itself. Default false. */
-  readonly force?: boolean;
-}
-
-/** Options for {@link Members.leave}. */
-export interface LeaveOptions extends AdminOperationOptions {
-  /** Leaves without a replacement if none is ready, so that the group has one voter fewer. Default false. */
-  readonly force?: boolean;
-  /**
-   * Called once this node has given up its vote. The node is removed only when the returned promise resolves, so it can still finish its
-   * work.
-   */
-  readonly drain?: () => Promise<void>;
-}
 
 /** The operations of {@link Members} that take more than one request. */
 export interface MemberLifecycle {
   leave(options: LeaveOptions): Promise<void>;
   init(options: CallOptions): Promise<ClusterId>;
-}
-
-/** A node to add to the group. */
-export interface NewMember {
-  readonly id: PeerId | string;
-  readonly incarnation: Incarnation | string;
-  /** The address at which other members dial the node. */
-  readonly address: string;
-  /** Default `normal`. */
-  readonly preference?: Preference;
-}
-
-/**
- * Lists and changes a group's members. Any node accepts these calls, and passes them to the leader. A call resolves when the change is
- * committed, and is safe to repeat.
- *
- * A node is identified by its id, or by `id@incarnation` if two members share an id, as after a lost disk. An id alone means the learner
- * when promoting, the voter when demoting, and every member with that id when removing.
- *
- * A call rejects with `MEMBERSHIP_REFUSED` if nothing was changed; `details.reason` is then a {@link ChangeRefusalReason}. After `TIMEOUT`
- * the change may still happen. Other errors are `ABORTED`, `BAD_OPTION`, `GROUP_CLOSED`, `STOPPED` and `REMOVED`.
- */
-export interface Members {
-  /**
-   * Returns the members of the newest configuration in this node's log, in no particular order. Empty until this node belongs to a
-   * cluster.
-   */
-  list(): readonly Member[];
-  /** Adds a learner, which receives the log but counts for no quorum. A node started with `join` adds itself. */
-  add(member: NewMember, options?: ChangeOptions): Promise<Index>;
-  /** Makes a learner a voter, once it has caught up. */
-  promote(node: string, options?: ChangeOptions): Promise<Index>;
-  /** Makes a voter a learner. The group's policy may promote it again, unless it is an observer. */
-  demote(node: string, options?: ChangeOptions): Promise<Index>;
-  /** Removes a member. On the removed node, the group then ends with `REMOVED`. A leader transfers leadership before it is removed. */
-  remove(node: string, options?: ChangeOptions): Promise<Index>;
-  /** Applies several changes atomically. */
-  change(changes: readonly MemberChange[], options?: ChangeOptions): Promise<Index>;
-  /** Transfers leadership to this voter, or to the best one available. Resolves when the new leader has taken over. */
-  transfer(to?: string, options?: AdminOperationOptions): Promise<void>;
-  /**
-   * Sets the number of voters that the group aims for, which must be odd. The autopilot promotes learners until that number is reached.
-   * Lowering the number demotes no running voter, but lets voters leave without a replacement. Once a target is set, nodes of release
-   * 0.2.0 or older cannot connect.
-   */
-  setVoters(count: number, options?: AdminOperationOptions): Promise<Index>;
-  /**
-   * Removes this node for good; its group then ends with `REMOVED`. A leader transfers leadership first. A voter is replaced by a
-   * caught-up learner, and waits for such a learner unless the group has more voters than its target. After `TIMEOUT`
-   * this node keeps running, and stays a member unless the change had already begun.
-   */
-  leave(options?: LeaveOptions): Promise<void>;
-  /**
-   * Permits the nodes that discovery finds to bootstrap a cluster, and resolves with the cluster's id. Call it once, on any of those
-   * nodes, and only if no cluster exists: discovery cannot prove that. The permission ends with the call, or when the discovered nodes
-   * change. On a node that belongs to a cluster, it only returns the id.
-   */
-  init(options?: AdminOperationOptions): Promise<ClusterId>;
 }
 
 /** Implements {@link Members} with requests to the leader. */

@@ -11,13 +11,13 @@ import {
 } from '@smalti/core';
 import type { GroupMessage } from '@smalti/wire';
 import type { CallOptions } from '../api/options.ts';
+import { Retry } from '../async/retry.ts';
+import type { GroupContext } from '../context/context.ts';
+import type { RuntimeOptions } from '../context/runtime-options.ts';
+import type { ConfigurationEvent } from '../driver/driver.ts';
 import { hasQuorum } from '../engine/state/quorum.ts';
 import { membershipRetryMs, refusalDeliveryMs } from '../engine/timing.ts';
 import type { Bonds } from '../peers/bonds.ts';
-import type { GroupContext } from '../context/context.ts';
-import type { ConfigurationEvent } from '../driver/driver.ts';
-import { Retry } from '../async/retry.ts';
-import type { RuntimeOptions } from '../context/runtime-options.ts';
 import { ChangePlanner } from './change-planner.ts';
 import { Departure } from './departure.ts';
 import { DepartureQueue } from './departure-queue.ts';

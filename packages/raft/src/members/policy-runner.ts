@@ -1,10 +1,11 @@
 import { type Index, keyOf, type MemberKey, memberId, membersOf, type Timer } from '@smalti/core';
+import type { AuditCallback } from '../api/admin-operations.ts';
+import type { MembershipPolicy, MemberView } from '../api/membership-policy.ts';
+import type { GroupContext } from '../context/context.ts';
 import type { ChangeRefusal, MemberChange } from '../engine/membership/membership.ts';
 import { isVoter } from '../engine/state/quorum.ts';
 import type { EngineView, PeerView } from '../engine/view.ts';
-import type { GroupContext } from '../context/context.ts';
-import type { MembershipPolicy, MemberView } from './policy.ts';
-import { type AuditCallback, describeChanges } from './run-audited.ts';
+import { describeChanges } from './run-audited.ts';
 
 /** A learner is caught up if it trails the commit index by at most this many entries. */
 const MAX_LAG_ENTRIES = 1_000;

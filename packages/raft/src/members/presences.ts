@@ -1,8 +1,8 @@
 import { type Bond, keyOf, type MemberKey, membersOf } from '@smalti/core';
 import type { Presence } from '@smalti/wire';
-import { type Bonds, keyOfBond } from '../peers/bonds.ts';
-import type { GroupContext } from '../context/context.ts';
 import { Retry } from '../async/retry.ts';
+import type { GroupContext } from '../context/context.ts';
+import { type Bonds, keyOfBond } from '../peers/bonds.ts';
 
 /**
  * The first group protocol version that supports presence messages. From this version on, nodes can also decode the extension field of a

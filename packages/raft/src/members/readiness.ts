@@ -1,7 +1,7 @@
 import { keyOf, memberId } from '@smalti/core';
-import { isVoter, votersOf } from '../engine/state/quorum.ts';
 import type { GroupContext } from '../context/context.ts';
 import type { RuntimeOptions } from '../context/runtime-options.ts';
+import { isVoter, votersOf } from '../engine/state/quorum.ts';
 import type { MemberRequests } from './member-requests.ts';
 
 type Options = Pick<RuntimeOptions, 'ephemeral' | 'policy' | 'preference' | 'timing'>;

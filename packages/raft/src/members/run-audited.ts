@@ -1,9 +1,6 @@
 import { memberKey, type SmaltiError } from '@smalti/core';
-import type { AdminOperation } from '../api/admin-operations.ts';
+import type { AdminOperation, AuditCallback } from '../api/admin-operations.ts';
 import type { MemberChange } from '../engine/membership/membership.ts';
-
-/** The audit callback for administrative operations on this node, or null. */
-export type AuditCallback = ((order: AdminOperation) => void) | null;
 
 /** Runs an administrative operation, and reports its success or failure to the audit callback. */
 export async function runAudited<T>(

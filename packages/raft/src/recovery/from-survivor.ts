@@ -12,8 +12,8 @@ import {
   SmaltiError,
   type SnapshotStore,
 } from '@smalti/core';
-import { openGenesisEntry } from '../bootstrap/bootstrap.ts';
 import { settled } from '../async/await-callback.ts';
+import { openGenesisEntry } from '../bootstrap/bootstrap.ts';
 import { continueFromCheckpoint, createGenesisEntry, type Founder } from './from-checkpoint.ts';
 import { chunksBelow, type GroupStores } from './group-stores.ts';
 import type { SurvivingReplica } from './surviving-replica.ts';

@@ -19,9 +19,9 @@ import {
   showCursor,
   type Term,
 } from '@smalti/core';
-import { configurationOf } from '../engine/log/log.ts';
-import { openGenesisEntry } from '../bootstrap/bootstrap.ts';
 import { settled } from '../async/await-callback.ts';
+import { openGenesisEntry } from '../bootstrap/bootstrap.ts';
+import { configurationOf } from '../engine/log/log.ts';
 import { chunksBelow, type GroupStores } from './group-stores.ts';
 
 /** Describes the data that one surviving replica has of a group. */

@@ -1,12 +1,12 @@
 import { type Bond, type Entry, type GroupLog, type MemberKey, memberId, type Term } from '@smalti/core';
 import type { Greeting, Mark } from '@smalti/wire';
-import { isVoter, votersOf } from '../engine/state/quorum.ts';
-import { type Bonds, keyOfBond } from '../peers/bonds.ts';
 import type { GroupContext } from '../context/context.ts';
 import type { Driver } from '../driver/driver.ts';
+import { isVoter, votersOf } from '../engine/state/quorum.ts';
+import { type Bonds, keyOfBond } from '../peers/bonds.ts';
 import type { PeerWire } from '../peers/peer-wire.ts';
-import type { DirectoryMarks, MarkedGroup } from './rollback-detector.ts';
 import type { DirectoryMark } from './generation-record.ts';
+import type { DirectoryMarks, MarkedGroup } from './rollback-detector.ts';
 
 /** The first group protocol version that has rollback-detection marks for data directories. */
 const MARKS_SINCE = 2;

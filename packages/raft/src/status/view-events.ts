@@ -1,6 +1,6 @@
 import type { Clock, Configuration } from '@smalti/core';
 import type { GroupEventBody } from '../api/events.ts';
-import type { SyncStatus } from '../catch-up/sync-counters.ts';
+import type { SyncStatus } from '../api/sync.ts';
 import type { EngineView } from '../engine/view.ts';
 
 /** The minimum interval between progress events, in milliseconds. */

@@ -9,8 +9,8 @@ import {
 } from '@smalti/core';
 import type { GroupMessage } from '@smalti/wire';
 import type { GroupTopics, TopicInterest, TopicListener } from '../api/topics.ts';
-import { type Bonds, keyOfBond } from '../peers/bonds.ts';
 import type { GroupContext } from '../context/context.ts';
+import { type Bonds, keyOfBond } from '../peers/bonds.ts';
 import { ITEM_BYTES, TopicLink, type TopicLinkDeps } from './topic-link.ts';
 
 /** The first group protocol version that has topics. An older peer would close the connection on receiving an unknown message. */

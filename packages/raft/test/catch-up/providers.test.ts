@@ -1,7 +1,7 @@
 import { type Cursor, cursor, EntryKind, type Index, noopMachine, type Snapshot } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
-import { decodeFed, encodeFed } from '../../src/catch-up/sync-entry-payload.ts';
 import { checkStrategies } from '../../src/catch-up/strategy-codecs.ts';
+import { decodeFed, encodeFed } from '../../src/catch-up/sync-entry-payload.ts';
 import { FakeLog } from './support/engine-session.ts';
 import { type Provider, Scripted } from './support/strategy.ts';
 import { codeOf, peer, World } from './support/world.ts';

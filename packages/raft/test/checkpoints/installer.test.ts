@@ -18,8 +18,8 @@ import { HandleCalls } from '../../src/calls/handle-calls.ts';
 import type { Request, RequestKind } from '../../src/calls/request.ts';
 import { Installer } from '../../src/checkpoints/installer.ts';
 import { Applying, keyNumber, Script } from '../machine/support/applier-harness.ts';
-import { FakeChunkStore } from './support/fake-chunk-store.ts';
 import { ListMachine } from '../machine/support/list-machine.ts';
+import { FakeChunkStore } from './support/fake-chunk-store.ts';
 
 const EPOCH = 3;
 

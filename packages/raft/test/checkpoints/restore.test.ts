@@ -24,8 +24,8 @@ import { describe, expect, it } from 'vitest';
 import type { Loaded } from '../../src/checkpoints/load.ts';
 import { type Restored, restore } from '../../src/checkpoints/restore.ts';
 import { Applying, Script } from '../machine/support/applier-harness.ts';
-import { FakeChunkStore, memoryLog } from './support/fake-chunk-store.ts';
 import { ListMachine } from '../machine/support/list-machine.ts';
+import { FakeChunkStore, memoryLog } from './support/fake-chunk-store.ts';
 import { loadCheckpoint } from './support/load-checkpoint.ts';
 
 const VOTED: HardState = { term: 7 as Term, vote: 'n1@x' as MemberKey, commit: 1 as Index, doubt: false };

@@ -10,11 +10,11 @@ import {
 import { Simulation } from '@smalti/simulator';
 import { type MemoryStore, memoryStore } from '@smalti/storage-memory';
 import { describe, expect, it, vi } from 'vitest';
-import type { Message } from '../../src/engine/messages.ts';
 import { Driver, type DriverEvent, type DriverPort } from '../../src/driver/driver.ts';
+import type { Message } from '../../src/engine/messages.ts';
 import { syncPortOf } from '../../src/group/sync-port.ts';
-import { append, at } from '../engine/support/engine-harness.ts';
 import { catchUp } from '../engine/support/catch-up.ts';
+import { append, at } from '../engine/support/engine-harness.ts';
 import {
   anchorAt,
   configuration,

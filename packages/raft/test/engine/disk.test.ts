@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { ack, append, at, Bench, heartbeat, messages, persists } from './support/engine-harness.ts';
 import { Cluster } from './support/cluster.ts';
+import { ack, append, at, Bench, heartbeat, messages, persists } from './support/engine-harness.ts';
 import { command, shapeOf, TIMING } from './support/members.ts';
 
 function led(size = 3): Cluster {

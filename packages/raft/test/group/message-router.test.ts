@@ -1,9 +1,9 @@
 import type { Bond, Refusal } from '@smalti/core';
 import { expect, it } from 'vitest';
-import { Arrivals } from '../../src/group/message-router.ts';
-import { Bonds, keyOfBond } from '../../src/peers/bonds.ts';
 import type { GroupComponents } from '../../src/group/components.ts';
 import { Greetings } from '../../src/group/hello-exchange.ts';
+import { Arrivals } from '../../src/group/message-router.ts';
+import { Bonds, keyOfBond } from '../../src/peers/bonds.ts';
 
 it('replies to a disconnected follower are dropped, since it may never return', () => {
   const nothing = (): void => {};

@@ -14,12 +14,12 @@ import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { GroupError } from '../../src/api/errors.ts';
 import type { SkipOptions, SkippedCommand } from '../../src/api/skips.ts';
-import { Reports } from '../../src/members/member-reports.ts';
-import type { PeerView } from '../../src/engine/view.ts';
 import { BLANK, type Consensus } from '../../src/context/context.ts';
+import type { PeerView } from '../../src/engine/view.ts';
 import type { MachineFailure } from '../../src/machine/applier.ts';
 import { CommandSkipper } from '../../src/machine/command-skipper.ts';
 import { SkipsInLog } from '../../src/machine/skips-in-log.ts';
+import { Reports } from '../../src/members/member-reports.ts';
 import { configuration, key } from '../engine/support/members.ts';
 import { Script } from './support/applier-harness.ts';
 

@@ -11,10 +11,10 @@ import {
 } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
-import { Reports } from '../../src/members/member-reports.ts';
-import { BLANK } from '../../src/context/context.ts';
 import { Retry } from '../../src/async/retry.ts';
+import { BLANK } from '../../src/context/context.ts';
 import { VersionRaiser } from '../../src/machine/version-raiser.ts';
+import { Reports } from '../../src/members/member-reports.ts';
 import { configuration, key } from '../engine/support/members.ts';
 
 const REPEAT_MS = 200;

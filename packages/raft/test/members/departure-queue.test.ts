@@ -1,8 +1,8 @@
 import type { Index, MemberKey } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
 import { expect, it } from 'vitest';
-import type { ChangeRefusal } from '../../src/engine/membership/membership.ts';
 import { BLANK } from '../../src/context/context.ts';
+import type { ChangeRefusal } from '../../src/engine/membership/membership.ts';
 import { DepartureQueue } from '../../src/members/departure-queue.ts';
 import { configuration, key, nameOf } from '../engine/support/members.ts';
 

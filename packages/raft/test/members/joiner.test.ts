@@ -1,8 +1,8 @@
 import { type Index, type MemberKey, SmaltiError, type Transport } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
-import type { EngineView } from '../../src/engine/view.ts';
 import { BLANK } from '../../src/context/context.ts';
+import type { EngineView } from '../../src/engine/view.ts';
 import { Joiner } from '../../src/members/joiner.ts';
 import type { MemberRequest } from '../../src/members/member-requests.ts';
 import { configuration, key, member } from '../engine/support/members.ts';

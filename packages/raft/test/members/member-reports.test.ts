@@ -1,8 +1,8 @@
 import type { Index, MemberKey, Term } from '@smalti/core';
 import type { CheckpointReport, GroupMessage } from '@smalti/wire';
 import { describe, expect, it } from 'vitest';
-import { Reports } from '../../src/members/member-reports.ts';
 import { BLANK } from '../../src/context/context.ts';
+import { Reports } from '../../src/members/member-reports.ts';
 import { key } from '../engine/support/members.ts';
 
 const REPEAT_MS = 200;

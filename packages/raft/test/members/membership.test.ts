@@ -2,12 +2,12 @@ import { type Index, type MemberKey, SmaltiError, type Term } from '@smalti/core
 import { Simulation } from '@smalti/simulator';
 import type { GroupMessage } from '@smalti/wire';
 import { expect, it } from 'vitest';
-import { Bonds } from '../../src/peers/bonds.ts';
 import { BLANK } from '../../src/context/context.ts';
 import { Dialer } from '../../src/members/dialer.ts';
 import { Membership } from '../../src/members/membership.ts';
 import { PolicyRunner } from '../../src/members/policy-runner.ts';
 import { Presences } from '../../src/members/presences.ts';
+import { Bonds } from '../../src/peers/bonds.ts';
 import { configuration, key, member, TIMING } from '../engine/support/members.ts';
 
 /** Node a, which follows b. */

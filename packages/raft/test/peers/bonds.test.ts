@@ -2,8 +2,8 @@ import { type Bond, keyOf, type Member, type PeerIdentity, type Refusal } from '
 import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { offline, offlineReasonOf } from '../../src/api/errors.ts';
-import { Bonds } from '../../src/peers/bonds.ts';
 import { describeMissingVoters } from '../../src/members/missing-voters.ts';
+import { Bonds } from '../../src/peers/bonds.ts';
 import { GroupEvents } from '../../src/status/events.ts';
 import { GroupWhen } from '../../src/status/when.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { bodyOf, messageOf } from '../../src/peers/peer-wire.ts';
-import { at } from '../engine/support/engine-harness.ts';
 import { catchUp } from '../engine/support/catch-up.ts';
+import { at } from '../engine/support/engine-harness.ts';
 import { anchorAt, framer } from '../engine/support/members.ts';
 
 describe('incoming entries', () => {

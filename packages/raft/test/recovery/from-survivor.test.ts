@@ -37,9 +37,9 @@ import {
   inspectSurvivor,
   type SurvivingReplica,
 } from '../../src/index.ts';
+import { FakeChunkStore, memoryLog } from '../checkpoints/support/fake-chunk-store.ts';
 import { loadCheckpoint } from '../checkpoints/support/load-checkpoint.ts';
 import { Applying, CLUSTER, GROUP, Script } from '../machine/support/applier-harness.ts';
-import { FakeChunkStore, memoryLog } from '../checkpoints/support/fake-chunk-store.ts';
 import { ListMachine } from '../machine/support/list-machine.ts';
 
 const FOUNDER: Founder = {

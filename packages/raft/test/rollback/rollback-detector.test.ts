@@ -11,9 +11,8 @@ import {
 import { Simulation } from '@smalti/simulator';
 import type { Greeting, Mark } from '@smalti/wire';
 import { describe, expect, it } from 'vitest';
-import { Bonds } from '../../src/peers/bonds.ts';
 import { BLANK } from '../../src/context/context.ts';
-import { DirectoryMarks, type MarkedGroup } from '../../src/rollback/rollback-detector.ts';
+import { Bonds } from '../../src/peers/bonds.ts';
 import { GroupMarks, type GroupMarksPort } from '../../src/rollback/generation-exchange.ts';
 import {
   type DirectoryMark,
@@ -23,6 +22,7 @@ import {
   type MarkRecord,
   withGenesisFrame,
 } from '../../src/rollback/generation-record.ts';
+import { DirectoryMarks, type MarkedGroup } from '../../src/rollback/rollback-detector.ts';
 
 const N1 = `n1@${'2d'.repeat(16)}` as MemberKey;
 const N2 = `n2@${'0f'.repeat(16)}` as MemberKey;

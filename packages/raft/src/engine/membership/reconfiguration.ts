@@ -16,6 +16,7 @@ import { broadcastAppends, broadcastCommit, newPeer, trackedPeers } from '../rep
 import { type Core, isRemoved, isSelfVoter, note, outweighs, send } from '../state/core.ts';
 import { hasQuorum, isObserver, isVoter } from '../state/quorum.ts';
 import { refuseAmbiguousId, refuseDuplicateId } from './duplicate-ids.ts';
+import { outdated } from './join-request.ts';
 import {
   type ChangeRefusal,
   type ConfigurationChange,
@@ -25,7 +26,6 @@ import {
   sameMembership,
   targetOf,
 } from './membership.ts';
-import { outdated } from './join-request.ts';
 
 /*
  * Membership changes through the log (Raft §6, Thesis §4). A change of voters goes through a joint configuration, which the leader

@@ -17,8 +17,8 @@ import {
   toPeerId,
 } from '@smalti/core';
 import { Simulation, simHasher } from '@smalti/simulator';
+import type { AnyStateSync } from '../../../src/api/sync.ts';
 import type { SyncEnvelope, SyncOffer, SyncPort } from '../../../src/catch-up/port.ts';
-import type { AnyStateSync } from '../../../src/catch-up/strategy-codecs.ts';
 import { SyncHost, type SyncHostOptions } from '../../../src/catch-up/sync-host.ts';
 import { FakeEngineSession, FakeLog, framer } from './engine-session.ts';
 

@@ -30,8 +30,8 @@ import type { CheckpointEvent } from '../../../src/api/checkpoints.ts';
 import type { Captured } from '../../../src/checkpoints/capture.ts';
 import { Checkpointer } from '../../../src/checkpoints/checkpointer.ts';
 import type { CheckpointStart } from '../../../src/checkpoints/checkpoints-in-log.ts';
-import { Reports } from '../../../src/members/member-reports.ts';
 import { BLANK, type Consensus } from '../../../src/context/context.ts';
+import { Reports } from '../../../src/members/member-reports.ts';
 import { configuration, framer, key, namesOf } from '../../engine/support/members.ts';
 
 const CLUSTER = toClusterId('c'.repeat(32));

@@ -2,8 +2,8 @@ import type { Term } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import type { Effect } from '../../../src/engine/io.ts';
 import type { Message } from '../../../src/engine/messages.ts';
-import { append, at, Bench, heartbeat, messages, persists, to } from '../support/engine-harness.ts';
 import { Cluster } from '../support/cluster.ts';
+import { append, at, Bench, heartbeat, messages, persists, to } from '../support/engine-harness.ts';
 import { configuration, key, TIMING } from '../support/members.ts';
 
 /** `x`, index 3, is only on the disks of a and b, and a has acknowledged it to its client. */

@@ -1,8 +1,8 @@
 import type { Term } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import type { Message } from '../../../src/engine/messages.ts';
-import { append, at, Bench, heartbeat, messages, persists, to } from '../support/engine-harness.ts';
 import { Cluster } from '../support/cluster.ts';
+import { append, at, Bench, heartbeat, messages, persists, to } from '../support/engine-harness.ts';
 import { hardState, key, TIMING } from '../support/members.ts';
 
 const term = (value: number): Term => value as Term;

@@ -1,8 +1,8 @@
 import type { Configuration, Index, Term } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import { EngineLog } from '../../../src/engine/log/log.ts';
-import type { MemberChange } from '../../../src/engine/membership/membership.ts';
 import { outdated } from '../../../src/engine/membership/join-request.ts';
+import type { MemberChange } from '../../../src/engine/membership/membership.ts';
 import { ack, Bench } from '../support/engine-harness.ts';
 import { configuration, key, member } from '../support/members.ts';
 

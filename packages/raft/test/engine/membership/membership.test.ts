@@ -1,8 +1,8 @@
 import { keyOf, toPeerId } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import { targetOf } from '../../../src/engine/membership/membership.ts';
-import { ack, Bench, beat, messages, to } from '../support/engine-harness.ts';
 import { Cluster } from '../support/cluster.ts';
+import { ack, Bench, beat, messages, to } from '../support/engine-harness.ts';
 import { configuration, key, member, TIMING } from '../support/members.ts';
 
 function keysOf(target: ReturnType<typeof targetOf>): { voters: string[]; learners: string[] } {

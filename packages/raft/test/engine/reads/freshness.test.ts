@@ -1,8 +1,8 @@
 import { often } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
-import { ack, Bench, beat, to } from '../support/engine-harness.ts';
 import { Chaos } from '../support/chaos.ts';
 import { Cluster } from '../support/cluster.ts';
+import { ack, Bench, beat, to } from '../support/engine-harness.ts';
 import { TIMING } from '../support/members.ts';
 
 /** Returns a cluster led by a, with a committed entry. */

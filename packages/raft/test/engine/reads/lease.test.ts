@@ -2,9 +2,18 @@ import { often } from '@smalti/config/thorough';
 import type { Term } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import type { Effect } from '../../../src/engine/io.ts';
-import { ack, at, Bench, type BenchOptions, beat, heartbeat, messages, to } from '../support/engine-harness.ts';
 import { Chaos } from '../support/chaos.ts';
 import { Cluster } from '../support/cluster.ts';
+import {
+  ack,
+  at,
+  Bench,
+  type BenchOptions,
+  beat,
+  heartbeat,
+  messages,
+  to,
+} from '../support/engine-harness.ts';
 import { restartedVoter, slowAnswers } from '../support/lease-scenarios.ts';
 import { TIMING } from '../support/members.ts';
 

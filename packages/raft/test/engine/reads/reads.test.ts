@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { ack, Bench, beat, messages, to } from '../support/engine-harness.ts';
 import { Cluster } from '../support/cluster.ts';
+import { ack, Bench, beat, messages, to } from '../support/engine-harness.ts';
 import { command, key, TIMING } from '../support/members.ts';
 
 /** Returns a three-node cluster led by a, with a committed entry. */

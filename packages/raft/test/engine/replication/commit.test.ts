@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { ack, append, at, Bench, beat, heartbeat } from '../support/engine-harness.ts';
 import { Cluster } from '../support/cluster.ts';
+import { ack, append, at, Bench, beat, heartbeat } from '../support/engine-harness.ts';
 import { figure8 } from '../support/figure-8.ts';
 import { command, TIMING } from '../support/members.ts';
 

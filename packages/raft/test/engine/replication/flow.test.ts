@@ -1,8 +1,8 @@
 import { SimRandom } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import type { Append } from '../../../src/engine/messages.ts';
-import { ack, append, at, Bench, heartbeat, messages, to } from '../support/engine-harness.ts';
 import { Cluster } from '../support/cluster.ts';
+import { ack, append, at, Bench, heartbeat, messages, to } from '../support/engine-harness.ts';
 import { command, TIMING } from '../support/members.ts';
 
 const appendsTo = (cluster: Cluster, name: string, since = 0): Append[] =>

@@ -1,8 +1,18 @@
 import type { Index, Term } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import type { Message } from '../../../src/engine/messages.ts';
-import { ack, append, at, Bench, beat, heartbeat, messages, persists, to } from '../support/engine-harness.ts';
 import { Cluster } from '../support/cluster.ts';
+import {
+  ack,
+  append,
+  at,
+  Bench,
+  beat,
+  heartbeat,
+  messages,
+  persists,
+  to,
+} from '../support/engine-harness.ts';
 import { command, key } from '../support/members.ts';
 
 const termsOf = (cluster: Cluster, name: string): number[] =>

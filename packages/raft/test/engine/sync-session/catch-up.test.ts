@@ -1,9 +1,19 @@
 import type { Entry, Index, Term } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import type { CatchUp, Message } from '../../../src/engine/messages.ts';
-import { ack, append, at, Bench, beat, heartbeat, messages, persists, to } from '../support/engine-harness.ts';
 import { catchUp, over, refusal, refusalOf } from '../support/catch-up.ts';
 import { Cluster } from '../support/cluster.ts';
+import {
+  ack,
+  append,
+  at,
+  Bench,
+  beat,
+  heartbeat,
+  messages,
+  persists,
+  to,
+} from '../support/engine-harness.ts';
 import { command, configuration, logOf, shapeOf } from '../support/members.ts';
 
 const voters = configuration(['a', 'b', 'c']);

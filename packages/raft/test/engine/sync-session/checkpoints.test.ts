@@ -1,8 +1,8 @@
 import type { Anchor, Entry, Index } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import type { Effect } from '../../../src/engine/io.ts';
-import { ack, append, at, Bench, heartbeat, messages, persists, to } from '../support/engine-harness.ts';
 import { catchUp, over, refusal, refusalOf } from '../support/catch-up.ts';
+import { ack, append, at, Bench, heartbeat, messages, persists, to } from '../support/engine-harness.ts';
 import { anchorAt, command, configuration, genesis, key, logOf, shapeOf } from '../support/members.ts';
 
 const voters = configuration(['a', 'b', 'c']);

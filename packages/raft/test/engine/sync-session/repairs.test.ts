@@ -1,9 +1,9 @@
 import type { Entry, Index } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import type { Effect } from '../../../src/engine/io.ts';
-import { append, at, Bench, heartbeat, messages } from '../support/engine-harness.ts';
 import { catchUp, over, refusalOf } from '../support/catch-up.ts';
 import { Cluster } from '../support/cluster.ts';
+import { append, at, Bench, heartbeat, messages } from '../support/engine-harness.ts';
 import { anchorAt, configuration, genesis, key, logOf } from '../support/members.ts';
 
 const voters = configuration(['a', 'b', 'c']);

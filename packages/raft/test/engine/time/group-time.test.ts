@@ -3,7 +3,15 @@ import { describe, expect, it } from 'vitest';
 import type { Effect } from '../../../src/engine/io.ts';
 import type { Message } from '../../../src/engine/messages.ts';
 import { jumpIn } from '../../../src/engine/time/time-jumps.ts';
-import { ack, Bench, type BenchOptions, heartbeat, messages, persists, to } from '../support/engine-harness.ts';
+import {
+  ack,
+  Bench,
+  type BenchOptions,
+  heartbeat,
+  messages,
+  persists,
+  to,
+} from '../support/engine-harness.ts';
 
 /** The correct wall time when the monotonic clock shows 0. */
 const RIGHT = 1_700_000_000_000;

@@ -30,10 +30,10 @@ import {
 } from '@smalti/core';
 import { type SimNode, Simulation } from '@smalti/simulator';
 import { limitsOf } from '../../../src/api/defaults.ts';
+import { type GenesisEntry, openGenesisEntry } from '../../../src/bootstrap/bootstrap.ts';
 import { Admission } from '../../../src/calls/admission.ts';
 import { Commands } from '../../../src/calls/commands.ts';
 import { type Captured, captureState } from '../../../src/checkpoints/capture.ts';
-import { type GenesisEntry, openGenesisEntry } from '../../../src/bootstrap/bootstrap.ts';
 import { type AppliedState, Applier } from '../../../src/machine/applier.ts';
 import { SkipsInLog } from '../../../src/machine/skips-in-log.ts';
 import { Watches } from '../../../src/machine/watches.ts';

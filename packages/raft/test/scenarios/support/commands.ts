@@ -5,10 +5,10 @@ import type { Message } from '../../../src/engine/messages.ts';
 import { append } from '../../engine/support/engine-harness.ts';
 import { anchorAt, command as draft, key, member } from '../../engine/support/members.ts';
 import type { TestNode } from '../../engine/support/test-node.ts';
+import { toCursor, toNumber, Words } from './argument-reader.ts';
 import { entries as describeEntries, status } from './describe.ts';
 import { committed, vote } from './quorum-tables.ts';
 import type { Command } from './script.ts';
-import { toCursor, toNumber, Words } from './argument-reader.ts';
 import { World } from './world.ts';
 
 /** Returns a function that runs one script's commands in a shared world. It returns each command's trace, and throws on failure. */

@@ -1,0 +1,44 @@
+import type { Cursor, ErrorCode, Index, PeerId, StateSync, SyncProgress } from '@smalti/core';
+
+/** A sync strategy of any type. The host never inspects its state machine or messages. */
+// biome-ignore lint/suspicious/noExplicitAny: contexts and messages go through to the strategy's own types
+export type AnyStateSync = StateSync<any, any>;
+
+/** The status of catching up on this node. */
+export interface SyncStatus {
+  /** The active session, or null. It is also null during the backoff after all strategies have failed. */
+  readonly session: {
+    readonly strategy: string;
+    readonly epoch: number;
+    /** The session's start time, in milliseconds on the monotonic clock. */
+    readonly since: number;
+    readonly position: Cursor;
+    readonly ceiling: Index;
+    readonly verified: Cursor;
+    /** The bytes buffered from the leader, which are appended after the session. At most `limits.maxInflightBytes`. */
+    readonly keptBytes: number;
+    /** The session's latest progress report, or null before the first. */
+    readonly progress: SyncProgress | null;
+  } | null;
+  /** The last strategy's error, once all strategies have failed. It is cleared when the gap in the log is closed or a new gap opens. */
+  readonly failure: { readonly code: ErrorCode; readonly message: string; readonly strategy: string } | null;
+  /** The totals since the group was joined. */
+  readonly totals: SyncTotals;
+}
+
+export interface SyncTotals {
+  /** The number of sessions started. */
+  readonly sessions: number;
+  readonly done: number;
+  readonly failed: number;
+  /** The number of entries that sessions have durably appended. */
+  readonly entries: number;
+  /** The bytes that sessions reported fetching. */
+  readonly bytes: number;
+  /** The number of entries or chunks that sync sessions reported as received and accepted, by source peer. */
+  readonly bySource: Readonly<Record<PeerId, number>>;
+  /** The number of entries buffered from the leader during sessions. */
+  readonly buffered: number;
+  /** The number of peer messages dropped because of an unknown strategy or version, a decoding error or a full queue. */
+  readonly dropped: number;
+}
