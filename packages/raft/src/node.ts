@@ -19,24 +19,24 @@ import {
   type CheckedCheckpoints,
   type CheckpointOwner,
   checkCheckpoints,
-  checkpointsOf,
-  pagingOf,
+  resolveCheckpointOptions,
+  resolvePaging,
 } from './api/checkpoint-options.ts';
-import { leaseOf, limitsOf, listenMsOf, timingOf } from './api/defaults.ts';
+import { bootstrapDelayMs, resolveLeaseMs, resolveLimits, resolveTiming } from './api/defaults.ts';
 import type { Group, GroupNames, JoinOptions, NodeOptions, SmaltiNode } from './api/group.ts';
 import {
   acceptedKeys,
   checkDiscovery,
-  clusterOf,
-  contactsOf,
-  groupsOf,
-  namedPeers,
-  namingSignatures,
+  deriveCandidateGroupIds,
+  groupIdSignatures,
+  parseClusterId,
+  parseJoinAddresses,
+  parsePeers,
 } from './api/join-options.ts';
-import { settled } from './async/await-callback.ts';
-import { refuseHiddenLog, refuseOtherMachine } from './bootstrap/group-id-mismatch.ts';
+import { awaitCallback } from './async/await-callback.ts';
+import { refuseLogUnderOtherId, refuseOtherMachine } from './bootstrap/group-id-mismatch.ts';
 import { StoredClusters } from './bootstrap/stored-clusters.ts';
-import { checkStrategies, requireInstalling } from './catch-up/strategy-codecs.ts';
+import { checkStrategies, requireCheckpointStrategy } from './catch-up/strategy-codecs.ts';
 import { type Restored, restore } from './checkpoints/restore.ts';
 import { checkedHooks } from './group/checked-hooks.ts';
 import { GroupFacade } from './group/group.ts';
@@ -44,12 +44,12 @@ import { GroupRuntime } from './group/runtime.ts';
 import { checkVersions } from './machine/active-version.ts';
 import { autopilot } from './members/policy.ts';
 import { checkVoters } from './members/voter-count.ts';
-import { DirectoryMarks } from './rollback/rollback-detector.ts';
+import { RollbackDetector } from './rollback/rollback-detector.ts';
 
-/** The default interval between two rollback-detection marks while the data directory is being written, in milliseconds. */
-const MARK_EVERY_MS = 60_000;
+/** The default interval between two generations while the data directory is being written, in milliseconds. */
+const GENERATION_INTERVAL_MS = 60_000;
 
-const LOG_STAYS =
+const NO_COMPACTION_WARNING =
   'the log is not compacted: it is on disk, but its checkpoints are in memory, or in a store not yet shown to be durable';
 
 /**
@@ -69,17 +69,17 @@ class Node implements SmaltiNode {
   readonly failed: Promise<SmaltiError>;
   readonly #options: NodeOptions;
   readonly #groups = new Map<GroupId, Promise<AnyGroup>>();
-  #fail: (error: SmaltiError) => void = () => {};
+  #resolveFailed: (error: SmaltiError) => void = () => {};
   #fault: SmaltiError | null = null;
   #closing: Promise<void> | null = null;
   readonly #runtimes = new Set<{ fail(error: SmaltiError): void }>();
   readonly #clusters: StoredClusters;
-  readonly #marks: DirectoryMarks;
-  /** Resolves when the rollback-detection mark for this start of the node is on disk, or could not be written. */
-  #marked: Promise<void> | null = null;
+  readonly #rollbackDetector: RollbackDetector;
+  /** Resolves when the generation for this start of the node is on disk, or could not be written. */
+  #firstGenerationStored: Promise<void> | null = null;
   #hasWarnedOfOtherLog = false;
   /** Serializes the opening and closing of logs. */
-  #line: Promise<unknown> = Promise.resolve();
+  #logOperationQueue: Promise<unknown> = Promise.resolve();
 
   constructor(given: NodeOptions) {
     const options: NodeOptions = {
@@ -93,16 +93,16 @@ class Node implements SmaltiNode {
     this.#options = options;
     this.#clusters = new StoredClusters(options.store, options.platform.hasher);
     const { clock, random } = options.platform;
-    const everyMs = options.markEveryMs ?? MARK_EVERY_MS;
+    const everyMs = options.markEveryMs ?? GENERATION_INTERVAL_MS;
     if (!(everyMs > 0 && everyMs < Number.POSITIVE_INFINITY)) {
       const text = `markEveryMs must be a number of milliseconds above 0, not ${everyMs}`;
       throw new SmaltiError('BAD_OPTION', text, { details: { option: 'markEveryMs' } });
     }
     const fail = (error: SmaltiError): void => this.#stop(error);
-    this.#marks = new DirectoryMarks(options.store.record, { clock, random, everyMs, fail });
+    this.#rollbackDetector = new RollbackDetector(options.store.record, { clock, random, everyMs, fail });
     this.boot = options.boot ?? (toHex(options.platform.random.bytes(8)) as BootNonce);
     this.failed = new Promise((resolve) => {
-      this.#fail = resolve;
+      this.#resolveFailed = resolve;
     });
     options.store.onFault((error) => this.#stop(error));
   }
@@ -116,15 +116,19 @@ class Node implements SmaltiNode {
   }
 
   ownerOf(join: GroupNames): CheckpointOwner {
-    return { node: this.id, incarnation: this.incarnation, group: this.#slotOf(this.#groupsOf(join)) };
+    return {
+      node: this.id,
+      incarnation: this.incarnation,
+      group: this.#chooseStoredGroupId(this.#deriveGroupIds(join)),
+    };
   }
 
-  #groupsOf(join: GroupNames): GroupId[] {
-    return groupsOf(join, this.#options.network, this.#options.platform.hasher);
+  #deriveGroupIds(join: GroupNames): GroupId[] {
+    return deriveCandidateGroupIds(join, this.#options.network, this.#options.platform.hasher);
   }
 
   /** Returns the first of the candidate group ids for which the store has a log. If there is no such log, returns the first candidate. */
-  #slotOf(groups: readonly GroupId[]): GroupId {
+  #chooseStoredGroupId(groups: readonly GroupId[]): GroupId {
     return groups.find((id) => this.#options.store.groups.includes(id)) ?? (groups[0] as GroupId);
   }
 
@@ -139,12 +143,12 @@ class Node implements SmaltiNode {
     machine.checkMethods();
     checkStrategies(join.sync);
     if (join.checkpoints !== undefined) checkCheckpoints(machine, join.checkpoints);
-    const groups = this.#groupsOf(join);
-    const slot = this.#slotOf(groups);
+    const groups = this.#deriveGroupIds(join);
+    const slot = this.#chooseStoredGroupId(groups);
     const known = groups.map((id) => this.#groups.get(id)).find((group) => group !== undefined);
     if (known !== undefined) return known as Promise<Group<Command, Query, Result>>;
-    const opening = this.#line.then(() => this.#open(join, machine, groups, slot));
-    this.#line = opening.catch(() => {});
+    const opening = this.#logOperationQueue.then(() => this.#open(join, machine, groups, slot));
+    this.#logOperationQueue = opening.catch(() => {});
     this.#groups.set(slot, opening);
     opening.catch(() => this.#groups.delete(slot));
     return opening;
@@ -157,11 +161,11 @@ class Node implements SmaltiNode {
     slot: GroupId,
   ): Promise<Group<C, Q, R>> {
     const { network, platform, store, transport } = this.#options;
-    const named = namedPeers(join.peers ?? {});
+    const named = parsePeers(join.peers ?? {});
     const bootstrap = join.bootstrap ?? false;
     const { preference = 'normal', policy = autopilot() } = join;
     const hooks = checkedHooks({ ...join, policy }, platform.logger);
-    const contacts = contactsOf(join);
+    const contacts = parseJoinAddresses(join);
     const { discovery = null, autoInit = false, voters = null, ephemeral = false } = join;
     checkDiscovery(join);
     if (voters !== null) checkVoters(voters);
@@ -169,41 +173,42 @@ class Node implements SmaltiNode {
       const text = `peers lists ${[...named.keys()].join(', ')}, but must also list this node, ${this.id}, to bootstrap`;
       throw new SmaltiError('BAD_OPTION', text, { details: { option: 'peers' } });
     }
-    const cluster = clusterOf(join.cluster);
-    const timing = timingOf(join.timing);
-    const leaseMs = leaseOf(join.reads, timing);
-    const limits = limitsOf(join.limits, transport.maxMessageBytes);
+    const cluster = parseClusterId(join.cluster);
+    const timing = resolveTiming(join.timing);
+    const leaseMs = resolveLeaseMs(join.reads, timing);
+    const limits = resolveLimits(join.limits, transport.maxMessageBytes);
     const given = join.checkpoints && {
       ...join.checkpoints,
       store: checkedSnapshotStore(join.checkpoints.store, platform),
     };
-    const paging = pagingOf(given, machine, platform.hasher);
-    const checkpoints = given === undefined ? null : checkpointsOf(given, store, paging);
+    const paging = resolvePaging(given, machine, platform.hasher);
+    const checkpoints = given === undefined ? null : resolveCheckpointOptions(given, store, paging);
     machine.views = paging?.views ?? null;
     diagnosticsOf(machine.inner)?.warnTo(platform.logger);
-    if (checkpoints?.cutsLog === false) platform.logger.warn(LOG_STAYS);
-    refuseOtherMachine(join, slot, this.#marks.recipes);
+    if (checkpoints?.compactsLog === false) platform.logger.warn(NO_COMPACTION_WARNING);
+    refuseOtherMachine(join, slot, this.#rollbackDetector.groupIdInputs);
     const isNew = !store.groups.includes(slot);
     if (isNew) await this.#checkOtherLogs(join, slot);
     // Record the signatures only if the group id was derived from them. An id given by the `group` option proves nothing about the
     // signatures.
     const { group: _, ...derivedOnly } = join;
-    const signatures = { machine: join.machine.signature, strategies: namingSignatures(join) };
-    if (this.#groupsOf(derivedOnly).includes(slot)) this.#marks.derived(slot, signatures);
-    this.#marked ??= new Promise((resolve) => this.#marks.begin(resolve));
-    const log = await settled<GroupLog>((done) => store.openGroup(slot, done));
+    const signatures = { machine: join.machine.signature, strategies: groupIdSignatures(join) };
+    if (this.#deriveGroupIds(derivedOnly).includes(slot))
+      this.#rollbackDetector.storeGroupIdInputs(slot, signatures);
+    this.#firstGenerationStored ??= new Promise((resolve) => this.#rollbackDetector.begin(resolve));
+    const log = await awaitCallback<GroupLog>((done) => store.openGroup(slot, done));
     let restored: Restored;
     try {
       // An earlier start may have created this empty log, and then stopped because of another log in the store. So check the other logs
       // again.
       if (!isNew && log.last.index === 0) await this.#clusters.scan((id) => this.#groups.has(id));
-      if (join.namedBy !== undefined && log.base.index > 0) requireInstalling(join.sync);
+      if (join.namedBy !== undefined && log.base.index > 0) requireCheckpointStrategy(join.sync);
       restored = await this.#restore(log, checkpoints, machine);
-      await this.#marked;
+      await this.#firstGenerationStored;
       if (this.#fault !== null) throw this.#fault;
     } catch (error) {
       paging?.views.close();
-      await settled((done) => log.close(done)).catch(() => {});
+      await awaitCallback((done) => log.close(done)).catch(() => {});
       throw error;
     }
     let isJoined = false;
@@ -214,7 +219,7 @@ class Node implements SmaltiNode {
       platform,
       transport,
       log,
-      rollbackDetector: this.#marks,
+      rollbackDetector: this.#rollbackDetector,
       machine,
       // After a failed join the machine stays with the caller, who may try again.
       closeMachine: () => (isJoined ? machine.close() : undefined),
@@ -223,7 +228,7 @@ class Node implements SmaltiNode {
       namedBy: signatures.strategies,
       keys: acceptedKeys(join.keys),
       groups,
-      named,
+      configuredPeers: named,
       bootstrap,
       restored: join.restored,
       leadsAloneAtOnce:
@@ -231,16 +236,16 @@ class Node implements SmaltiNode {
         contacts.length === 0 &&
         [...named.keys()].every((id) => id === this.id),
       leasesAreOrphaned: join.leasesAreOrphaned === true,
-      listenMs: listenMsOf(store, transport),
-      contacts,
-      joins: contacts.length > 0 || discovery !== null || ephemeral,
+      bootstrapDelayMs: bootstrapDelayMs(store, transport),
+      joinAddresses: contacts,
+      mayJoin: contacts.length > 0 || discovery !== null || ephemeral,
       discovery,
       autoInit,
       voters,
       ephemeral,
       ticket: join.ticket,
       preference,
-      holds: (other) => this.#clusters.holds(other, slot),
+      hasLogOfCluster: (other) => this.#clusters.holds(other, slot),
       cluster,
       timing,
       leaseMs,
@@ -251,9 +256,9 @@ class Node implements SmaltiNode {
     const facade = new GroupFacade<C, Q, R>(runtime, platform.clock, (closing) => {
       this.#groups.delete(slot);
       this.#runtimes.delete(runtime);
-      runtime.marks.end();
+      runtime.generations.end();
       this.#clusters.closed(slot);
-      this.#line = Promise.allSettled([this.#line, closing]);
+      this.#logOperationQueue = Promise.allSettled([this.#logOperationQueue, closing]);
     });
     this.#runtimes.add(runtime);
     this.#clusters.opened(slot, () => runtime.cluster);
@@ -272,10 +277,10 @@ class Node implements SmaltiNode {
   /** Reads the store's other logs before a new one is created. @throws SmaltiError `STORAGE_FOREIGN`. */
   async #checkOtherLogs(join: GroupNames, slot: GroupId): Promise<void> {
     await this.#clusters.scan((id) => this.#groups.has(id));
-    const other = refuseHiddenLog(join, slot, {
+    const other = refuseLogUnderOtherId(join, slot, {
       closed: this.#clusters.initialized.filter((id) => !this.#groups.has(id)),
-      recipes: this.#marks.recipes,
-      derive: (names) => this.#groupsOf(names),
+      groupIdInputs: this.#rollbackDetector.groupIdInputs,
+      derive: (names) => this.#deriveGroupIds(names),
     });
     if (other === null || this.#hasWarnedOfOtherLog) return;
     this.#hasWarnedOfOtherLog = true;
@@ -294,7 +299,7 @@ class Node implements SmaltiNode {
     if (checkpoints === null || !isSnapshotStateMachine(machine)) return { type: 'log' };
     const { platform } = this.#options;
     const note = (text: string): void => platform.logger.warn(text);
-    const { genesisFrames } = this.#marks;
+    const { genesisFrames } = this.#rollbackDetector;
     const self = this.#options.store.identity.node;
     const deps = {
       ...platform,
@@ -306,16 +311,16 @@ class Node implements SmaltiNode {
       note,
       views: checkpoints.paging?.views,
     };
-    return settled<Restored>((done) => restore(deps, done));
+    return awaitCallback<Restored>((done) => restore(deps, done));
   }
 
   /** A fatal error in one group stops the whole node, because all groups share its store and identity. */
   #stop(error: SmaltiError): void {
     if (this.#fault !== null || this.#closing !== null) return;
     this.#fault = error;
-    this.#marks.stop();
+    this.#rollbackDetector.stop();
     for (const runtime of this.#runtimes) runtime.fail(error);
-    this.#fail(error);
+    this.#resolveFailed(error);
   }
 
   close(): Promise<void> {
@@ -333,9 +338,9 @@ class Node implements SmaltiNode {
     const groups = await Promise.allSettled(this.#groups.values());
     for (const group of groups) if (group.status === 'fulfilled') await end(() => group.value.close());
     // A group that its user has begun to close is no longer listed, but its machine may still use the directory.
-    await this.#line;
+    await this.#logOperationQueue;
     await end(() => transport.close());
-    if (this.#fault === null) await new Promise<void>((resolve) => this.#marks.close(resolve));
+    if (this.#fault === null) await new Promise<void>((resolve) => this.#rollbackDetector.close(resolve));
     await end(
       () =>
         new Promise<void>((resolve, reject) => {

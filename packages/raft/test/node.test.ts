@@ -20,7 +20,7 @@ import { createNode } from '../src/node.ts';
  *
  * @param data the stored data of the node's previous process.
  */
-function nodeThat(failing: readonly string[], data?: MemoryData) {
+function createRecordingNode(failing: readonly string[], data?: MemoryData) {
   const sim = new Simulation();
   const { ports } = sim.node('n1');
   const closed: string[] = [];
@@ -78,7 +78,7 @@ describe('a node that is closed', () => {
   ])(
     'closes all its resources even if $failing fail, and reports the first failure',
     async ({ failing, first }) => {
-      const { sim, node, join, closed } = nodeThat(failing);
+      const { sim, node, join, closed } = createRecordingNode(failing);
       await join('one');
       await join('two');
       const output = node.close().then(
@@ -103,7 +103,7 @@ describe('a node whose checkpoint store fails', () => {
   it.each(['before', 'after'])(
     '%s its group is open stops, even if the store is not in use',
     async (when) => {
-      const { sim, platform, node } = nodeThat([]);
+      const { sim, platform, node } = createRecordingNode([]);
       const store = new MemorySnapshotStore(platform);
       if (when === 'before') store.fail();
       const keys = [new TextEncoder().encode('one'.padEnd(16))];
@@ -116,14 +116,14 @@ describe('a node whose checkpoint store fails', () => {
 });
 
 it('passes each joined group to the meter once', async () => {
-  const { sim, node, join, joined } = nodeThat([]);
+  const { sim, node, join, joined } = createRecordingNode([]);
   const groups = [await join('one'), await join('one'), await join('two')];
   expect(joined).toEqual([groups[0]?.id, groups[2]?.id]);
   await sim.complete(node.close());
 });
 
 it('returns the owner of a group’s checkpoints before it joins', async () => {
-  const { sim, node, store, join } = nodeThat([]);
+  const { sim, node, store, join } = createRecordingNode([]);
   const keys = [new TextEncoder().encode('one'.padEnd(16))];
   const owner = node.ownerOf({ keys, machine: noopMachine(), sync: [] });
   const group = await join('one');
@@ -135,7 +135,7 @@ it('returns the owner of a group’s checkpoints before it joins', async () => {
 it('reports its stored commit index while it is still reading its log', async () => {
   const keys = [new TextEncoder().encode('one'.padEnd(16))];
   const alone = { keys, machine: noopMachine(), sync: [], peers: { n1: 'n1' }, bootstrap: true };
-  const before = nodeThat([]);
+  const before = createRecordingNode([]);
   const group = await before.sim.complete(before.node.join(alone));
   for (let i = 0; i < 3; i++) await before.sim.complete(group.execute());
   await before.sim.complete(before.node.close());
@@ -143,7 +143,7 @@ it('reports its stored commit index while it is still reading its log', async ()
   const { commit = 0 } = kept?.hardState ?? {};
   expect(commit).toBeGreaterThan(1);
 
-  const { sim, node, store } = nodeThat([], before.store.data);
+  const { sim, node, store } = createRecordingNode([], before.store.data);
   const openGroup = store.openGroup.bind(store);
   store.openGroup = (id, done) =>
     openGroup(id, (error, log) => {
@@ -161,7 +161,7 @@ it('reports its stored commit index while it is still reading its log', async ()
 });
 
 it('refuses a machine whose apply is async', async () => {
-  const { sim, node } = nodeThat([]);
+  const { sim, node } = createRecordingNode([]);
   const keys = [new TextEncoder().encode('one'.padEnd(16))];
   const machine = { ...noopMachine(), apply: async () => {} };
   const refused = node
@@ -178,13 +178,13 @@ it('leads immediately after bootstrapping alone, but waits after a restart', asy
   const keys = [new TextEncoder().encode('one'.padEnd(16))];
   const timing = { heartbeatMs: 1_000, electionMinMs: 60_000, electionMaxMs: 70_000 };
   const alone = { keys, machine: noopMachine(), sync: [], peers: { n1: 'n1' }, bootstrap: true, timing };
-  const before = nodeThat([]);
-  const founded = await before.sim.complete(before.node.join(alone));
+  const before = createRecordingNode([]);
+  const bootstrapped = await before.sim.complete(before.node.join(alone));
   await before.sim.runFor(59_000);
-  expect(founded.status()).toMatchObject({ role: 'leader', cluster: expect.any(String) });
+  expect(bootstrapped.status()).toMatchObject({ role: 'leader', cluster: expect.any(String) });
   await before.sim.complete(before.node.close());
 
-  const { sim, node } = nodeThat([], before.store.data);
+  const { sim, node } = createRecordingNode([], before.store.data);
   const again = await sim.complete(node.join(alone));
   await sim.runFor(59_000);
   expect(again.status().role).toBe('follower');
@@ -192,7 +192,7 @@ it('leads immediately after bootstrapping alone, but waits after a restart', asy
 });
 
 it('runs its end-of-turn work once, however many calls were made', async () => {
-  const { sim, platform, node, join } = nodeThat([]);
+  const { sim, platform, node, join } = createRecordingNode([]);
   const group = await join('one');
   const looks = vi.spyOn(platform.scheduler, 'endOfTurn');
   const asked = Array.from({ length: 100 }, () => group.execute().catch(() => {}));
@@ -206,7 +206,7 @@ describe('a node that was in a cluster', () => {
   const alone = { keys, machine: noopMachine(), sync: [], peers: { n1: 'n1' }, bootstrap: true };
 
   async function left(): Promise<MemoryData> {
-    const { sim, node, store } = nodeThat([]);
+    const { sim, node, store } = createRecordingNode([]);
     const group = await sim.complete(node.join(alone));
     await sim.complete(group.execute());
     await sim.complete(node.close());
@@ -214,7 +214,7 @@ describe('a node that was in a cluster', () => {
   }
 
   it('refuses to join another one with the same directory', async () => {
-    const { sim, node, closed } = nodeThat([], await left());
+    const { sim, node, closed } = createRecordingNode([], await left());
     const joined = node.join({ ...alone, cluster: 'ab'.repeat(16) }).catch((error: SmaltiError) => error);
     expect(await sim.complete(joined)).toMatchObject({ code: 'STORAGE_FOREIGN' });
     expect(closed).toEqual(['log']);
@@ -222,7 +222,7 @@ describe('a node that was in a cluster', () => {
   });
 
   it('stops if the end of its log cannot be read, and joins nothing more', async () => {
-    const { sim, node, store, join } = nodeThat([], await left());
+    const { sim, node, store, join } = createRecordingNode([], await left());
     const openGroup = store.openGroup.bind(store);
     const failed = new SmaltiError('STORAGE_FAILED', 'a fault was planted');
     store.openGroup = (id, done) =>
@@ -237,7 +237,7 @@ describe('a node that was in a cluster', () => {
   });
 
   it('reports why it cannot start, even if closing its log then fails', async () => {
-    const { sim, platform, node, store, closed } = nodeThat(['log'], await left());
+    const { sim, platform, node, store, closed } = createRecordingNode(['log'], await left());
     const openGroup = store.openGroup.bind(store);
     store.openGroup = (id, done) =>
       openGroup(id, (error, log) => {
@@ -250,7 +250,7 @@ describe('a node that was in a cluster', () => {
   });
 
   it('continues if a callback that inspects its machine throws or aborts', async () => {
-    const { sim, node } = nodeThat([], await left());
+    const { sim, node } = createRecordingNode([], await left());
     const group = await sim.complete(node.join(alone));
     await sim.complete(group.execute());
     const next = group.status().applied.index + 1;

@@ -46,7 +46,7 @@ const asynchronous: Mistake =
   async (...args: unknown[]) =>
     correct(...args);
 /** Changes the arguments of `done`. */
-const giving =
+const withCallbackArguments =
   (change: (value: Any) => unknown[]): Mistake =>
   (correct) =>
   (...args: Any[]) =>
@@ -161,8 +161,12 @@ describe('a store', () => {
     ['throws', throwing, 'threw instead of passing its error to done: boom'],
     ['rejects', rejecting, 'rejected instead of passing its error to done: boom'],
     ['takes no callback', () => () => {}, 'must call done'],
-    ['passes a plain error', giving(() => [new Error('boom')]), 'reported an error: boom'],
-    ['passes its result first', giving(() => [[]]), 'called done with an array of length 0 as its first'],
+    ['passes a plain error', withCallbackArguments(() => [new Error('boom')]), 'reported an error: boom'],
+    [
+      'passes its result first',
+      withCallbackArguments(() => [[]]),
+      'called done with an array of length 0 as its first',
+    ],
   ])('is named if a method %s', async (_, mistake, text) => {
     for (const member of methods)
       expect(await firstError({ [member]: mistake })).toContain(`${nameOf(member)} ${text}`);
@@ -189,16 +193,21 @@ describe('a store', () => {
     expect(results).toEqual([message]);
   });
 
-  const entries = (change: (entry: Any) => unknown) => giving((read) => [null, read.map(change)]);
+  const entries = (change: (entry: Any) => unknown) =>
+    withCallbackArguments((read) => [null, read.map(change)]);
 
   it.each<[string, Mistake, string]>([
-    ['log.write', giving(() => []), 'called done with undefined'],
-    ['log.read', giving(() => [null]), 'it is undefined, but must be an array'],
+    ['log.write', withCallbackArguments(() => []), 'called done with undefined'],
+    ['log.read', withCallbackArguments(() => [null]), 'it is undefined, but must be an array'],
     ['log.read', entries((entry) => ({ ...entry, index: BigInt(entry.index) })), '[0].index is a bigint'],
     ['log.read', entries((entry) => ({ ...entry, frame: [...entry.frame] })), '[0].frame is an array'],
-    ['log.read', giving((read) => [null, read.slice(1)]), '[0].index is 2, but must be 1'],
-    ['log.read', giving((read) => [null, read.toSpliced(1, 1)]), '[1].index is 3, but must be 2'],
-    ['store.openGroup', giving(() => [null]), 'it is undefined'],
+    ['log.read', withCallbackArguments((read) => [null, read.slice(1)]), '[0].index is 2, but must be 1'],
+    [
+      'log.read',
+      withCallbackArguments((read) => [null, read.toSpliced(1, 1)]),
+      '[1].index is 3, but must be 2',
+    ],
+    ['store.openGroup', withCallbackArguments(() => [null]), 'it is undefined'],
     ['log.base', (base) => ({ ...base, index: '0' }), 'index is a string'],
     [
       'log.hardState',
@@ -231,7 +240,9 @@ describe('a store', () => {
   });
 
   it('is named if it gives undefined for a missing chunk', () => {
-    const { sim, ports, snapshots } = world({ 'snapshots.get': giving(() => [null, undefined]) });
+    const { sim, ports, snapshots } = world({
+      'snapshots.get': withCallbackArguments(() => [null, undefined]),
+    });
     const checked = checkedSnapshotStore(snapshots, { ...ports, logger: silentLogger });
     expect(() => sim.call((done) => checked.get('ab'.repeat(32) as Any, done))).toThrow(
       /get of .* it is undefined, but must be a Uint8Array, or null/,
@@ -240,7 +251,7 @@ describe('a store', () => {
 
   it('works with asynchronous methods that call done, and with a close that passes no argument', async () => {
     const mistakes = Object.fromEntries(methods.map((member) => [member, asynchronous]));
-    expect(await firstError({ ...mistakes, 'log.close': giving(() => []) })).toBeNull();
+    expect(await firstError({ ...mistakes, 'log.close': withCallbackArguments(() => []) })).toBeNull();
   });
 });
 

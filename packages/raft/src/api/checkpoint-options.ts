@@ -110,9 +110,9 @@ export interface CheckedCheckpoints extends Required<Omit<CheckpointOptions, 'pa
   /** Null if the whole state is in memory. */
   readonly paging: Paging | null;
   /** Whether the log may be compacted. False if the log is durable but the checkpoints might not survive a restart. */
-  readonly cutsLog: boolean;
+  readonly compactsLog: boolean;
   /** Which thresholds were left at their defaults. These grow with the size of the state. */
-  readonly scaled: { readonly bytes: boolean; readonly entries: boolean };
+  readonly scalesWithState: { readonly bytes: boolean; readonly entries: boolean };
 }
 
 /** @throws PluginMismatch `PLUGIN_MISMATCH` if the machine does not support snapshots, or the store is not a snapshot store. */
@@ -135,7 +135,7 @@ export function checkCheckpoints(machine: AnyStateMachine, { store }: Checkpoint
  * Returns null without the option `paging`.
  * @throws SmaltiError `BAD_OPTION`, or `PLUGIN_MISMATCH` naming what the state machine or the store lacks.
  */
-export function pagingOf(
+export function resolvePaging(
   given: CheckpointOptions | undefined,
   machine: AnyCheckedMachine,
   hasher: Hasher,
@@ -151,8 +151,8 @@ export function pagingOf(
   }
   const { store, paging } = given;
   checkOptionsObject('paging', paging, { cacheBytes: true, overlayBytes: true });
-  const cacheBytes = whole('paging.cacheBytes', paging.cacheBytes ?? 64 * MIB, 0);
-  const overlayBytes = whole('paging.overlayBytes', paging.overlayBytes ?? 16 * MIB, 4096);
+  const cacheBytes = checkInteger('paging.cacheBytes', paging.cacheBytes ?? 64 * MIB, 0);
+  const overlayBytes = checkInteger('paging.overlayBytes', paging.overlayBytes ?? 16 * MIB, 4096);
   const lacks = (what: string) => mismatch(`the option paging needs ${what}: remove the option`);
   if (machine.openSnapshot === undefined)
     throw lacks(`a state machine with openSnapshot, which ${name} lacks`);
@@ -170,7 +170,7 @@ export function pagingOf(
  * @param log the node's log store, whose entries the checkpoints replace.
  * @throws SmaltiError `BAD_OPTION`, naming the option, its value and the rule.
  */
-export function checkpointsOf(
+export function resolveCheckpointOptions(
   given: CheckpointOptions,
   log: Pick<LogStore, 'durable'>,
   paging: Paging | null = null,
@@ -179,20 +179,20 @@ export function checkpointsOf(
   const checked: CheckedCheckpoints = {
     store,
     paging,
-    cutsLog: !log.durable || (store.durable ?? store.manifests().length > 0),
-    everyBytes: whole('everyBytes', given.everyBytes ?? 64 * MIB, 4096),
-    everyEntries: whole('everyEntries', given.everyEntries ?? 1_000_000, 1),
-    everyMs: whole('everyMs', given.everyMs ?? 3_600_000, 1),
-    fullEveryMs: whole('fullEveryMs', given.fullEveryMs ?? 21_600_000, 1),
-    scaled: { bytes: given.everyBytes === undefined, entries: given.everyEntries === undefined },
-    keepBytes: whole('keepBytes', given.keepBytes ?? 16 * MIB, 0),
-    cutBytesPerSecond: whole(
+    compactsLog: !log.durable || (store.durable ?? store.manifests().length > 0),
+    everyBytes: checkInteger('everyBytes', given.everyBytes ?? 64 * MIB, 4096),
+    everyEntries: checkInteger('everyEntries', given.everyEntries ?? 1_000_000, 1),
+    everyMs: checkInteger('everyMs', given.everyMs ?? 3_600_000, 1),
+    fullEveryMs: checkInteger('fullEveryMs', given.fullEveryMs ?? 21_600_000, 1),
+    scalesWithState: { bytes: given.everyBytes === undefined, entries: given.everyEntries === undefined },
+    keepBytes: checkInteger('keepBytes', given.keepBytes ?? 16 * MIB, 0),
+    cutBytesPerSecond: checkInteger(
       'cutBytesPerSecond',
       given.cutBytesPerSecond ?? Number.MAX_SAFE_INTEGER,
       64 * 1024,
     ),
-    abandonMs: whole('abandonMs', given.abandonMs ?? 600_000, 1),
-    divergenceSpan: whole('divergenceSpan', given.divergenceSpan ?? 100, 0),
+    abandonMs: checkInteger('abandonMs', given.abandonMs ?? 600_000, 1),
+    divergenceSpan: checkInteger('divergenceSpan', given.divergenceSpan ?? 100, 0),
     saver: given.saver ?? null,
     format: given.format ?? DEFAULT_CHECKPOINT_FORMAT,
   };
@@ -205,8 +205,8 @@ export function checkpointsOf(
   return checked;
 }
 
-function whole(option: string, value: number, least: number): number {
-  if (Number.isSafeInteger(value) && value >= least) return value;
-  const text = `option checkpoints.${option} is ${String(value)}, but must be an integer of at least ${least}`;
+function checkInteger(option: string, value: number, min: number): number {
+  if (Number.isSafeInteger(value) && value >= min) return value;
+  const text = `option checkpoints.${option} is ${String(value)}, but must be an integer of at least ${min}`;
   throw new SmaltiError('BAD_OPTION', text, { details: { option, value } });
 }

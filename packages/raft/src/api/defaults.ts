@@ -19,35 +19,35 @@ export const LARGE_COMMAND_FACTOR = 4;
 /** The size of the largest command that fits into one entry. */
 const MAX_ENTRY_COMMAND_BYTES = MAX_PAYLOAD_BYTES - 1024;
 
-function bad(option: string, value: unknown, rule: string): never {
+function throwBadOption(option: string, value: unknown, rule: string): never {
   throw new SmaltiError('BAD_OPTION', `option ${option} is ${String(value)}, but must be ${rule}`, {
     details: { option, value },
   });
 }
 
 /** @throws SmaltiError `BAD_OPTION`, naming the option, its value and the rule. */
-export function timingOf(given: Partial<Timing> = {}): Timing {
+export function resolveTiming(given: Partial<Timing> = {}): Timing {
   const { heartbeatMs, electionMinMs, electionMaxMs } = withTimingDefaults(given);
   const diskStallMs = given.diskStallMs ?? electionMaxMs;
   for (const [option, value] of Object.entries({ heartbeatMs, electionMinMs, electionMaxMs, diskStallMs })) {
-    if (!Number.isFinite(value) || value < 1) bad(option, value, 'at least 1 ms');
+    if (!Number.isFinite(value) || value < 1) throwBadOption(option, value, 'at least 1 ms');
   }
   const conflict = findTimingConflict(given);
-  if (conflict !== null) bad(conflict.option, conflict.value, conflict.rule);
+  if (conflict !== null) throwBadOption(conflict.option, conflict.value, conflict.rule);
   const timing = { heartbeatMs, electionMinMs, electionMaxMs, diskStallMs };
   const { commitDelayMs } = given;
   if (commitDelayMs === undefined) return timing;
   if (!(commitDelayMs >= 0 && commitDelayMs <= heartbeatMs))
-    bad('commitDelayMs', commitDelayMs, 'from 0 to heartbeatMs');
+    throwBadOption('commitDelayMs', commitDelayMs, 'from 0 to heartbeatMs');
   return { ...timing, commitDelayMs };
 }
 
 /** Returns the duration of a leader lease in milliseconds, or 0 if leases are off. @throws SmaltiError `BAD_OPTION`. */
-export function leaseOf(reads: ReadOptions = {}, timing: Timing): number {
+export function resolveLeaseMs(reads: ReadOptions = {}, timing: Timing): number {
   if (reads.lease === undefined) return 0;
   const { maxDriftRatio = 0.1 } = reads.lease;
   if (!(maxDriftRatio >= 0 && maxDriftRatio < 1))
-    bad('maxDriftRatio', maxDriftRatio, 'at least 0 and less than 1');
+    throwBadOption('maxDriftRatio', maxDriftRatio, 'at least 0 and less than 1');
   return leaderLeaseMs(timing, maxDriftRatio);
 }
 
@@ -75,7 +75,7 @@ export interface GroupLimits extends Limits {
  * @param maxMessageBytes the transport's message size limit.
  * @throws SmaltiError `BAD_OPTION`, naming the option, its value and the rule.
  */
-export function limitsOf(
+export function resolveLimits(
   given: Partial<Limits> = {},
   maxMessageBytes: number = Number.MAX_SAFE_INTEGER,
 ): GroupLimits {
@@ -94,13 +94,14 @@ export function limitsOf(
     maxUncommittedBytes: given.maxUncommittedBytes ?? 16 * MIB,
   };
   for (const [option, value] of Object.entries(limits)) {
-    if (!Number.isSafeInteger(value) || value < 1) bad(option, value, 'an integer of at least 1');
+    if (!Number.isSafeInteger(value) || value < 1) throwBadOption(option, value, 'an integer of at least 1');
   }
-  const most = MAX_ENTRY_COMMAND_BYTES;
-  if (limits.maxCommandBytes > most) bad('maxCommandBytes', limits.maxCommandBytes, `at most ${most}`);
+  const max = MAX_ENTRY_COMMAND_BYTES;
+  if (limits.maxCommandBytes > max)
+    throwBadOption('maxCommandBytes', limits.maxCommandBytes, `at most ${max}`);
   if (limits.maxCommandBytes > carriedBytes) {
     const why = `the transport carries messages of ${maxMessageBytes} bytes (its maxMessageBytes)`;
-    bad('maxCommandBytes', limits.maxCommandBytes, `at most ${carriedBytes}, since ${why}`);
+    throwBadOption('maxCommandBytes', limits.maxCommandBytes, `at most ${carriedBytes}, since ${why}`);
   }
   const maxAppendBytes = Math.min(limits.maxAppendBytes, Math.floor(carriedBytes * FRAMES_SHARE));
   return { ...limits, maxAppendBytes, carriedBytes };
@@ -120,7 +121,7 @@ export function largeCommandBytes(limits: {
  * it. Returns 0 if the node cannot be dialled, or if its store is in memory, because an empty in-memory store is no sign of a lost data
  * directory.
  */
-export function listenMsOf({ durable }: LogStore, { address, reachedWithinMs }: Transport): number {
+export function bootstrapDelayMs({ durable }: LogStore, { address, reachedWithinMs }: Transport): number {
   if (!durable) return 0;
   // Checked first, because a transport that sets `reachedWithinMs` may not know its address yet.
   if (reachedWithinMs !== undefined) return reachedWithinMs;

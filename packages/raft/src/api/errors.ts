@@ -24,7 +24,7 @@ export class GroupError extends SmaltiError {
   override readonly name = 'GroupError';
 }
 
-const RETRYABLE: readonly ErrorCode[] = [
+const RETRYABLE_CODES: readonly ErrorCode[] = [
   'OFFLINE',
   'OVERLOADED',
   'OVERTAKEN',
@@ -34,7 +34,7 @@ const RETRYABLE: readonly ErrorCode[] = [
 ];
 
 export function callError(code: ErrorCode, message: string, outcome: Outcome, cause?: unknown): GroupError {
-  return new GroupError(code, message, { outcome, retryable: RETRYABLE.includes(code), cause });
+  return new GroupError(code, message, { outcome, retryable: RETRYABLE_CODES.includes(code), cause });
 }
 
 /** Creates a command's error. If the command may have been applied, `details.id` identifies it for `Group.outcome`. */
@@ -46,22 +46,28 @@ function commandError(
   cause?: unknown,
 ): GroupError {
   const details = id === null ? {} : { id };
-  return new GroupError(code, message, { outcome, retryable: RETRYABLE.includes(code), cause, details });
+  return new GroupError(code, message, {
+    outcome,
+    retryable: RETRYABLE_CODES.includes(code),
+    cause,
+    details,
+  });
 }
 
 /**
  * Returns the likely reason why this node has no leader, or null.
  *
  * @param refusal the most recent refused connection.
- * @param founding the condition that bootstrap is waiting for.
+ * @param bootstrapStatus the condition that bootstrap is waiting for.
  * @param absence a description of the missing voters if too few are connected, and of a catch-up.
  */
-export function offlineReasonOf(
+export function explainOffline(
   refusal: Refusal | null,
-  founding: { readonly why: string } | null,
+  bootstrapStatus: { readonly why: string } | null,
   absence: string | null = null,
 ): SmaltiError | null {
-  const state = founding === null ? absence : `this node does not belong to a cluster yet: ${founding.why}`;
+  const state =
+    bootstrapStatus === null ? absence : `this node does not belong to a cluster yet: ${bootstrapStatus.why}`;
   if (refusal === null) return state === null ? null : new SmaltiError('OFFLINE', state, { retryable: true });
   const { code, detail, address, claimed } = refusal;
   const who = claimed === null ? address : `${claimed} at ${address}`;
@@ -71,13 +77,13 @@ export function offlineReasonOf(
 }
 
 /** Returns the reason why calls wait on a node that has a leader, but is behind it. */
-export function catchingUp(text: string): SmaltiError {
+export function catchingUpReason(text: string): SmaltiError {
   return new SmaltiError('OFFLINE', text, { retryable: true, details: { isCatchingUp: true } });
 }
 
 /** Returns the reason why calls wait on a stalled node. It keeps the code and the details of any other reason. */
 export function stalledReason(text: string, other: SmaltiError | null): SmaltiError {
-  if (other === null) return catchingUp(text);
+  if (other === null) return catchingUpReason(text);
   return new SmaltiError(other.code, `${other.message}; ${text}`, {
     retryable: true,
     details: other.details,
@@ -85,7 +91,7 @@ export function stalledReason(text: string, other: SmaltiError | null): SmaltiEr
 }
 
 /** Creates an error, and adds `why` to its message and as its cause. */
-export function because(
+export function errorWithCause(
   code: ErrorCode,
   text: string,
   outcome: Outcome,
@@ -99,18 +105,18 @@ export function because(
 export function offline(why: SmaltiError | null): GroupError {
   const awaited = why?.details.isCatchingUp === true ? 'this node to catch up' : 'a leader';
   const text = `timed out waiting for ${awaited}; the command was not sent`;
-  return because('OFFLINE', text, 'not-applied', why);
+  return errorWithCause('OFFLINE', text, 'not-applied', why);
 }
 
 /** A strong read has timed out. @param awaited completes "waiting for". */
-export function unanswered(awaited: string, why: SmaltiError | null): GroupError {
+export function readTimedOut(awaited: string, why: SmaltiError | null): GroupError {
   const text = `timed out waiting for ${awaited}; try again${why === null ? '' : `; ${why.message}`}`;
   const details = { reason: 'unanswered' };
   return new GroupError('TIMEOUT', text, { retryable: true, cause: why ?? undefined, details });
 }
 
 export function notYetError(timeoutMs: number, why: SmaltiError | null): GroupError {
-  return because('TIMEOUT', `timed out after ${timeoutMs} ms waiting for the condition`, 'none', why);
+  return errorWithCause('TIMEOUT', `timed out after ${timeoutMs} ms waiting for the condition`, 'none', why);
 }
 
 export function unknownOutcome(id: CommandId | null, why: SmaltiError | null): GroupError {
@@ -123,7 +129,7 @@ export function unknownOutcome(id: CommandId | null, why: SmaltiError | null): G
   return commandError('UNKNOWN_OUTCOME', `${text}${reason}`, 'unknown', id, why ?? undefined);
 }
 
-export function overtaken(term: Term, at: Cursor): GroupError {
+export function commandOvertaken(term: Term, at: Cursor): GroupError {
   const text = `the command went to the leader of term ${term}, but ${showCursor(at)} was committed without it: it was not applied`;
   return callError('OVERTAKEN', text, 'not-applied');
 }
@@ -214,14 +220,20 @@ export type SkipRefusal =
   /** The node does not belong to a cluster yet. */
   | 'blank';
 
-const PASSING: readonly SkipRefusal[] = ['not-leader', 'changing', 'not-all-failed', 'overtaken', 'blank'];
+const TRANSIENT_SKIP_REFUSALS: readonly SkipRefusal[] = [
+  'not-leader',
+  'changing',
+  'not-all-failed',
+  'overtaken',
+  'blank',
+];
 
 export function skipRefused(
   reason: SkipRefusal,
   message: string,
   details: { readonly members?: readonly string[] } = {},
 ): GroupError {
-  const retryable = PASSING.includes(reason);
+  const retryable = TRANSIENT_SKIP_REFUSALS.includes(reason);
   return new GroupError('SKIP_REFUSED', message, { retryable, details: { reason, ...details } });
 }
 
@@ -230,7 +242,7 @@ const MIN_RETRY_MS = 10;
 const MAX_RETRY_MS = 5_000;
 
 /** Clamps an estimated wait to the range of `retryAfterMs`. */
-export function retryAfter(waitMs: number): number {
+export function clampRetryAfterMs(waitMs: number): number {
   return Math.ceil(Math.min(Math.max(waitMs, MIN_RETRY_MS), MAX_RETRY_MS));
 }
 
@@ -281,7 +293,7 @@ export function machineFailed(cause: unknown, outcome: Outcome, id: CommandId | 
 }
 
 /** The reason why a node's state is quarantined. */
-export interface Distrust {
+export interface QuarantineReason {
   /** The checkpoint marker entry at which the state diverged, or the marker of the checkpoint that could not be loaded. */
   readonly at: Cursor;
   /** The error from reading the checkpoint at `at`, or null if the state diverged. */
@@ -289,8 +301,8 @@ export interface Distrust {
 }
 
 /** The error for a call on a node whose state is quarantined (diverged or unreadable). Other nodes can still answer. */
-export function distrusted(
-  { at, damage }: Distrust,
+export function quarantinedError(
+  { at, damage }: QuarantineReason,
   outcome: Outcome,
   id: CommandId | null = null,
 ): GroupError {
@@ -349,7 +361,7 @@ export function stopped(cause: SmaltiError, outcome: Outcome, id: CommandId | nu
 
 /** The caller aborted a wait on the group. */
 export function waitAborted(why: SmaltiError | null): GroupError {
-  return because('ABORTED', 'the wait was aborted by its caller', 'none', why);
+  return errorWithCause('ABORTED', 'the wait was aborted by its caller', 'none', why);
 }
 
 /** A peer sees two live processes with this node's data directory, or with copies of it. */
@@ -361,7 +373,7 @@ export function startedTwice(peer: PeerId, detail: string): SmaltiError {
 }
 
 /** A sync strategy failed to start. The node stops, because its peers expect this node to serve every strategy. */
-export function cannotBegin(cause: unknown): SmaltiError {
+export function strategyStartFailed(cause: unknown): SmaltiError {
   const why = cause instanceof Error ? cause.message : String(cause);
   const text = `a sync strategy failed to start on this node: ${why}`;
   return cause instanceof SmaltiError ? cause : new SmaltiError('STOPPED', text, { cause });

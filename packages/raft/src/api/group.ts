@@ -58,8 +58,8 @@ export interface NodeOptions {
   /** A random id for this start of the process. By default it comes from `platform.random`. */
   readonly boot?: BootNonce;
   /**
-   * How often the node stores a rollback-detection mark (a generation marker) in its data directory while writing to it, in
-   * milliseconds. If the directory is restored from an older copy, peers detect the rollback by the missing marks. The interval must be
+   * How often the node stores a new generation number in its data directory while writing to it, in
+   * milliseconds. If the directory is restored from an older copy, peers detect the rollback by the missing generations. The interval must be
    * above 0, or `BAD_OPTION` is thrown. Default 60,000.
    */
   readonly markEveryMs?: number;

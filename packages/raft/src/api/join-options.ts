@@ -21,8 +21,8 @@ const MIN_KEY_BYTES = 16;
 const MAX_KEYS = 8;
 const LF = 0x0a;
 const CR = 0x0d;
-const FIRST_PRINTED = 0x20;
-const LAST_PRINTED = 0x7e;
+const FIRST_PRINTABLE_ASCII = 0x20;
+const LAST_PRINTABLE_ASCII = 0x7e;
 
 /**
  * Returns the keys to accept. A key read from a file as bytes may end in a newline that other nodes have trimmed, so the trimmed form is
@@ -42,14 +42,14 @@ function withoutLineEnd(key: Uint8Array): Uint8Array | null {
   const length = key.findLastIndex((byte) => byte !== LF && byte !== CR) + 1;
   if (length === key.length || length < MIN_KEY_BYTES) return null;
   const text = key.subarray(0, length);
-  return text.every((byte) => byte >= FIRST_PRINTED && byte <= LAST_PRINTED) ? text : null;
+  return text.every((byte) => byte >= FIRST_PRINTABLE_ASCII && byte <= LAST_PRINTABLE_ASCII) ? text : null;
 }
 
 /**
  * Returns the signatures of the strategies that the group id is derived from.
  * @throws SmaltiError `BAD_OPTION`.
  */
-export function namingSignatures({ sync, namedBy }: GroupNames): string[] {
+export function groupIdSignatures({ sync, namedBy }: GroupNames): string[] {
   if (
     namedBy !== undefined &&
     !(Array.isArray(namedBy) && namedBy.every((each) => typeof each?.signature === 'string'))
@@ -62,9 +62,9 @@ export function namingSignatures({ sync, namedBy }: GroupNames): string[] {
 }
 
 /** Returns the ids that the group may have: the `group` option first, then those derived from the keys, in order. */
-export function groupsOf(join: GroupNames, network: NetworkId, hasher: Hasher): GroupId[] {
+export function deriveCandidateGroupIds(join: GroupNames, network: NetworkId, hasher: Hasher): GroupId[] {
   const { keys, machine, validators = [] } = join;
-  const strategies = namingSignatures(join);
+  const strategies = groupIdSignatures(join);
   if (keys.length === 0 || keys.length > MAX_KEYS) {
     throw new SmaltiError('BAD_OPTION', `keys has ${keys.length} keys, but must have 1 to ${MAX_KEYS}`);
   }
@@ -75,10 +75,10 @@ export function groupsOf(join: GroupNames, network: NetworkId, hasher: Hasher): 
     }
     return deriveGroupId(hasher, { network, key, machine: machine.signature, strategies, validators });
   });
-  return join.group === undefined ? derived : [...new Set([namedGroup(join.group), ...derived])];
+  return join.group === undefined ? derived : [...new Set([parseGroupId(join.group), ...derived])];
 }
 
-function namedGroup(group: GroupId): GroupId {
+function parseGroupId(group: GroupId): GroupId {
   try {
     return toGroupId(group);
   } catch (error) {
@@ -87,7 +87,7 @@ function namedGroup(group: GroupId): GroupId {
 }
 
 /** @throws SmaltiError `BAD_OPTION` if the text is not a cluster id. */
-export function clusterOf(text: string | undefined): ClusterId | null {
+export function parseClusterId(text: string | undefined): ClusterId | null {
   if (text === undefined) return null;
   try {
     return toClusterId(text);
@@ -97,7 +97,7 @@ export function clusterOf(text: string | undefined): ClusterId | null {
 }
 
 /** @throws SmaltiError `BAD_OPTION` if an id or an address is invalid. */
-export function namedPeers(peers: Readonly<Record<string, string>>): Map<PeerId, string> {
+export function parsePeers(peers: Readonly<Record<string, string>>): Map<PeerId, string> {
   const named = new Map<PeerId, string>();
   for (const [id, address] of Object.entries(peers)) {
     if (address === '' || !isAddress(address)) {
@@ -116,7 +116,7 @@ export function namedPeers(peers: Readonly<Record<string, string>>): Map<PeerId,
 }
 
 /** Returns the validated addresses of the `join` option. @throws SmaltiError `BAD_OPTION`. */
-export function contactsOf<C, Q, R>(
+export function parseJoinAddresses<C, Q, R>(
   join: Pick<JoinOptions<C, Q, R>, 'join' | 'bootstrap' | 'preference'>,
 ): readonly string[] {
   const { join: contacts = [], bootstrap = false, preference = 'normal' } = join;

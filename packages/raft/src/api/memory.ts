@@ -22,8 +22,8 @@ export interface MemoryUse {
  * import type { Group } from '@smalti/raft';
  *
  * export async function put(group: Group<string, void, void>, line: string): Promise<void> {
- *   const { used_heap_size: used, heap_size_limit: most } = getHeapStatistics();
- *   group.memory.report({ used, limit: Math.floor(most * 0.75) });
+ *   const { used_heap_size: used, heap_size_limit: heapLimit } = getHeapStatistics();
+ *   group.memory.report({ used, limit: Math.floor(heapLimit * 0.75) });
  *   if (group.memory.full.length > 0) throw new Error(`${group.memory.full.join(', ')} has no memory left`);
  *   await group.execute(line);
  * }

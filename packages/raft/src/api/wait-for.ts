@@ -30,13 +30,13 @@ export function checkSignal(signal: AbortSignal | undefined, outcome: Outcome = 
 }
 
 /** The errors with which a wait ends if no value arrives. */
-export interface WaitEnds {
+export interface WaitErrors {
   /** The `outcome` to report in the error if the call is aborted. It describes the call's command, if the call sends one. */
   readonly outcome: Outcome;
   /** Creates a more specific error for an abort. */
-  gaveUp?(): SmaltiError;
+  abortError?(): SmaltiError;
   /** Creates the error for a timeout. */
-  late(): SmaltiError;
+  timeoutError(): SmaltiError;
 }
 
 /**
@@ -47,7 +47,7 @@ export interface WaitEnds {
 export function waitFor<T>(
   clock: Pick<Clock, 'setTimer' | 'continuous'>,
   options: CallOptions,
-  ends: WaitEnds,
+  ends: WaitErrors,
   begin: (resolve: (value: T) => void, reject: (error: unknown) => void) => () => void,
 ): Promise<T> {
   return new Promise((resolve, reject) => {
@@ -78,16 +78,16 @@ export function waitFor<T>(
     }
     stop = stopWaiting;
     if (timeoutMs !== undefined)
-      timer = (clock.continuous ?? clock).setTimer(timeoutMs, () => fail(ends.late()));
+      timer = (clock.continuous ?? clock).setTimer(timeoutMs, () => fail(ends.timeoutError()));
     if (signal !== undefined)
-      unsubscribe = onAbort([signal], () => fail(ends.gaveUp?.() ?? aborted(ends.outcome)));
+      unsubscribe = onAbort([signal], () => fail(ends.abortError?.() ?? aborted(ends.outcome)));
   });
 }
 
-const nothing = (): void => {};
+const noop = (): void => {};
 
 /** Resolves a {@link waitFor} immediately, and returns a cancel function that does nothing. */
-export function atOnce<T>(resolve: (value: T) => void, value: T): () => void {
+export function resolveImmediately<T>(resolve: (value: T) => void, value: T): () => void {
   resolve(value);
-  return nothing;
+  return noop;
 }

@@ -4,21 +4,21 @@ import type { Clock, Timer } from '@smalti/core';
 export class Retry {
   readonly #clock: Clock;
   readonly #delayMs: number;
-  readonly #again: () => void;
+  readonly #callback: () => void;
   #timer: Timer | null = null;
   #closed = false;
 
-  constructor(clock: Clock, delayMs: number, again: () => void) {
+  constructor(clock: Clock, delayMs: number, callback: () => void) {
     this.#clock = clock;
     this.#delayMs = delayMs;
-    this.#again = again;
+    this.#callback = callback;
   }
 
-  later(): void {
+  schedule(): void {
     if (this.#timer !== null || this.#closed) return;
     this.#timer = this.#clock.setTimer(this.#delayMs, () => {
       this.#timer = null;
-      this.#again();
+      this.#callback();
     });
   }
 

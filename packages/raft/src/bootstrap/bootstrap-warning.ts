@@ -3,19 +3,19 @@ import type { GroupContext } from '../context/context.ts';
 
 /** Obtains the program's warning against an empty cluster, the option `bootstrapWarning`, and logs it. Bootstrap never waits for it. */
 export class BootstrapWarning {
-  readonly #obtain: (() => Promise<string | null>) | undefined;
+  readonly #fetchWarning: (() => Promise<string | null>) | undefined;
   readonly #context: Pick<GroupContext, 'note'>;
   #stage: 'idle' | 'expected' | 'over' = 'idle';
   /** The warning, once it has arrived while this node is uninitialized; otherwise null. */
   text: string | null = null;
 
   constructor(obtain: (() => Promise<string | null>) | undefined, context: Pick<GroupContext, 'note'>) {
-    this.#obtain = obtain;
+    this.#fetchWarning = obtain;
     this.#context = context;
   }
 
   /** Called whenever this node finds that only time or the operator's permission stands between it and a new cluster. */
-  expected(): void {
+  onBootstrapImminent(): void {
     if (this.#stage !== 'idle') return;
     this.#stage = 'expected';
     this.#whenObtained((text) => {
@@ -37,9 +37,9 @@ export class BootstrapWarning {
   #whenObtained(use: (text: string) => void): void {
     const failed = (error: unknown): void =>
       this.#context.note('warn', `option bootstrapWarning failed: ${String(error)}`);
-    if (this.#obtain === undefined) return;
+    if (this.#fetchWarning === undefined) return;
     try {
-      Promise.resolve(this.#obtain()).then((text) => {
+      Promise.resolve(this.#fetchWarning()).then((text) => {
         if (typeof text === 'string') use(text);
         else if (text !== null) failed(wrongResult('it', text, 'a string or null').message);
       }, failed);

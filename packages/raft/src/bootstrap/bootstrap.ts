@@ -28,8 +28,8 @@ import {
 import type { FoundingStatus } from '../api/status.ts';
 import type { GroupContext } from '../context/context.ts';
 import type { RuntimeOptions } from '../context/runtime-options.ts';
-import { isPlace } from '../members/members.ts';
-import { type ConnectedPeer, type Founding, foundingOf } from './bootstrap-decision.ts';
+import { isListableAddress } from '../members/members.ts';
+import { type BootstrapDecision, type ConnectedPeer, decideBootstrap } from './bootstrap-decision.ts';
 
 /** The genesis entry (entry 1) and the values derived from it. */
 export interface GenesisEntry {
@@ -47,17 +47,17 @@ const INVITATION_MS = 5_000;
 /** The dependencies of {@link Bootstrap}, besides the group context. */
 export interface BootstrapDeps {
   /** True if this node may bootstrap a cluster. */
-  readonly founds: boolean;
+  readonly mayBootstrap: boolean;
   /** The initial machine version of a cluster that this node bootstraps. */
   readonly machineVersion: number;
   /** Returns the bootstrap decision of a node that uses discovery, or null for any other node. */
-  discovered(): Founding | null;
+  discoveryDecision(): BootstrapDecision | null;
   /** Called while this node would bootstrap, but still listens for an existing cluster. */
-  imminent(): void;
+  onImminent(): void;
   /** Returns the connected peers. */
-  met(): readonly ConnectedPeer[];
+  connectedPeers(): readonly ConnectedPeer[];
   /** Returns true once the group has ended. */
-  over(): boolean;
+  isEnded(): boolean;
   onBootstrapped(genesisEntry: GenesisEntry): void;
 }
 
@@ -98,7 +98,7 @@ export class Bootstrap {
   #writing = false;
   /** The genesis entry received from a peer, until it is written. */
   #received: GenesisEntry | null = null;
-  #founding: FoundingStatus | null = null;
+  #waitStatus: FoundingStatus | null = null;
   /** True once a cluster has been found that has no member with this node's id. */
   #isUnlisted = false;
 
@@ -110,58 +110,62 @@ export class Bootstrap {
     this.#options = options;
     this.#context = context;
     this.#deps = deps;
-    this.#listensUntil = options.platform.clock.now() + options.listenMs;
+    this.#listensUntil = options.platform.clock.now() + options.bootstrapDelayMs;
   }
 
   /** The reason why this node has not bootstrapped yet; null if it is not meant to bootstrap. */
-  get founding(): FoundingStatus | null {
-    const founding = this.#founding;
-    if (founding === null || founding.missing !== null || !this.#isUnlisted) return founding;
+  get waitStatus(): FoundingStatus | null {
+    const status = this.#waitStatus;
+    if (status === null || status.missing !== null || !this.#isUnlisted) return status;
     return {
-      ...founding,
-      why: `${founding.why}; to add this node, start it with join (--join) in place of peers`,
+      ...status,
+      why: `${status.why}; to add this node, start it with join (--join) in place of peers`,
     };
   }
 
   /** Bootstraps if the conditions are met. Called whenever a peer connection starts or ends. */
   check(): void {
-    const { preference, bootstrap, named, platform, listenMs } = this.#options;
+    const { preference, bootstrap, configuredPeers, platform, bootstrapDelayMs } = this.#options;
     const { self } = this.#context;
-    if (!this.#deps.founds || this.#writing || this.#received !== null) return;
-    const founder = {
+    if (!this.#deps.mayBootstrap || this.#writing || this.#received !== null) return;
+    const candidate = {
       id: memberId(self),
       incarnation: memberIncarnation(self),
       preference,
       bootstrap,
-      named,
+      configuredPeers,
     };
-    const founding = this.#deps.discovered() ?? foundingOf(founder, this.#deps.met());
-    if (founding.type !== 'founds') {
-      this.#waits(founding.why, founding.type === 'waits' ? founding.missing : null);
+    const decision =
+      this.#deps.discoveryDecision() ?? decideBootstrap(candidate, this.#deps.connectedPeers());
+    if (decision.type !== 'bootstraps') {
+      this.#setWaitStatus(decision.why, decision.type === 'waits' ? decision.missing : null);
       return;
     }
     // The cluster that this node has met still exists, even if its member has disconnected.
     if (this.#invitationTimer !== null) return;
     const leftMs = this.#listensUntil - platform.clock.now();
     if (leftMs <= 0) {
-      this.#found(founding.members);
+      this.#createCluster(decision.members);
       return;
     }
-    this.#deps.imminent();
-    const when = `${listenMs / 1_000} s after its start`;
-    this.#waits(`bootstraps a cluster ${when}, unless a member of an existing cluster contacts it first`, []);
-    this.#again(leftMs, () => this.check());
+    this.#deps.onImminent();
+    const when = `${bootstrapDelayMs / 1_000} s after its start`;
+    this.#setWaitStatus(
+      `bootstraps a cluster ${when}, unless a member of an existing cluster contacts it first`,
+      [],
+    );
+    this.#scheduleCheck(leftMs, () => this.check());
   }
 
-  #waits(why: string, missing: readonly PeerId[] | null): void {
-    if (why !== this.#founding?.why) this.#context.note('info', why);
-    this.#founding = { why, missing };
+  #setWaitStatus(why: string, missing: readonly PeerId[] | null): void {
+    if (why !== this.#waitStatus?.why) this.#context.note('info', why);
+    this.#waitStatus = { why, missing };
   }
 
-  #again(afterMs: number, work: () => void): void {
+  #scheduleCheck(afterMs: number, work: () => void): void {
     this.#timer?.cancel();
     this.#timer = this.#options.platform.clock.setTimer(afterMs, () => {
-      if (!this.#writing && !this.#deps.over()) work();
+      if (!this.#writing && !this.#deps.isEnded()) work();
     });
   }
 
@@ -171,12 +175,12 @@ export class Bootstrap {
     this.#invitationTimer?.cancel();
   }
 
-  #found(founders: readonly Member[]): void {
+  #createCluster(initialMembers: readonly Member[]): void {
     const { groups, platform, transport } = this.#options;
     const { hasher, random } = platform;
     // A wildcard address is not recorded. The member updates the configuration once it learns its real address.
-    const members = founders.map((each) =>
-      isPlace(transport, each.address) ? each : { ...each, address: '' },
+    const members = initialMembers.map((each) =>
+      isListableAddress(transport, each.address) ? each : { ...each, address: '' },
     );
     const cluster = toHex(random.bytes(16)) as ClusterId;
     const genesis: Genesis = {
@@ -189,7 +193,7 @@ export class Bootstrap {
     const draft = { kind: EntryKind.genesis, payload: encodeGenesis(genesis) };
     // The timestamp is 0, because group time starts with the first leader, which knows the clocks of a quorum.
     const [entry] = framer.seal([draft], 1 as Index, 1 as Term, 0);
-    if (entry !== undefined) this.#write({ genesis, entry, framer });
+    if (entry !== undefined) this.#writeGenesisEntry({ genesis, entry, framer });
   }
 
   /**
@@ -208,7 +212,7 @@ export class Bootstrap {
     }
     const { genesis } = genesisEntry;
     const { self } = this.#context;
-    const problem = this.#unwanted(genesis, group);
+    const problem = this.#reasonToRejectGenesis(genesis, group);
     if (problem !== null) {
       this.#context.note(
         'warn',
@@ -216,7 +220,7 @@ export class Bootstrap {
       );
       return;
     }
-    if (this.#options.holds(genesis.cluster)) {
+    if (this.#options.hasLogOfCluster(genesis.cluster)) {
       // If this node rejoined with the same incarnation and an empty log, the group would count it as holding entries that it lacks.
       const text =
         `the directory of ${memberId(self)} already has the log of cluster ${genesis.cluster}, as group ` +
@@ -228,14 +232,14 @@ export class Bootstrap {
     }
     const members = membersOf(genesis.configuration);
     const named = isMember || members.some((member) => member.id === memberId(self));
-    if (!named && !this.#options.joins) {
+    if (!named && !this.#options.mayJoin) {
       // A cluster that began with one member may be a restored one, whose first node is about to add its peers.
-      if (/* mark: may-be-invited */ members.length === 1 && this.#options.named.size > 1) {
+      if (/* mark: may-be-invited */ members.length === 1 && this.#options.configuredPeers.size > 1) {
         this.#invitationTimer ??= this.#options.platform.clock.setTimer(INVITATION_MS, () => {
           this.#invitationTimer = null;
-          if (!this.#writing && !this.#deps.over()) this.#unlisted(sender, genesis.cluster);
+          if (!this.#writing && !this.#deps.isEnded()) this.#handleNotListed(sender, genesis.cluster);
         });
-      } else this.#unlisted(sender, genesis.cluster);
+      } else this.#handleNotListed(sender, genesis.cluster);
       return;
     }
     if (members.some((member) => member.id === memberId(self) && keyOf(member) !== self)) {
@@ -246,10 +250,10 @@ export class Bootstrap {
     }
     this.#invitationTimer?.cancel();
     this.#received = genesisEntry;
-    this.#write(genesisEntry);
+    this.#writeGenesisEntry(genesisEntry);
   }
 
-  #unlisted(sender: PeerId, cluster: ClusterId): void {
+  #handleNotListed(sender: PeerId, cluster: ClusterId): void {
     if (this.#options.bootstrap) {
       this.#context.fail(alreadyBootstrappedError(memberId(this.#context.self), sender, cluster));
       return;
@@ -263,7 +267,7 @@ export class Bootstrap {
     );
   }
 
-  #unwanted(genesis: Genesis, group: GroupId): string | null {
+  #reasonToRejectGenesis(genesis: Genesis, group: GroupId): string | null {
     const { cluster } = this.#options;
     if (genesis.group !== group)
       return `it is for group ${genesis.group}, but the connection is for ${group}`;
@@ -271,7 +275,7 @@ export class Bootstrap {
     return `it is for cluster ${genesis.cluster}, but this node is configured for ${cluster}`;
   }
 
-  #write(genesisEntry: GenesisEntry): void {
+  #writeGenesisEntry(genesisEntry: GenesisEntry): void {
     this.#writing = true;
     const hardState = { term: 1 as Term, vote: null, commit: 0 as Index, doubt: false };
     this.#options.log.write({ entries: [genesisEntry.entry], hardState }, (error) => {
@@ -280,17 +284,17 @@ export class Bootstrap {
         return;
       }
       this.#writing = false;
-      if (error.code === 'STORAGE_FULL') this.#later(error);
+      if (error.code === 'STORAGE_FULL') this.#retryWriteLater(error);
       else this.#context.fail(error);
     });
   }
 
   /** Retries writing the genesis entry, because peers do not resend that entry on an existing connection. */
-  #later(error: SmaltiError): void {
+  #retryWriteLater(error: SmaltiError): void {
     this.#context.note('warn', `cannot write the genesis entry: ${error.message}`);
-    this.#again(RETRY_DELAY_MS, () => {
+    this.#scheduleCheck(RETRY_DELAY_MS, () => {
       if (this.#received === null) this.check();
-      else this.#write(this.#received);
+      else this.#writeGenesisEntry(this.#received);
     });
   }
 }
@@ -304,7 +308,7 @@ function alreadyBootstrappedError(self: PeerId, peer: PeerId, cluster: ClusterId
 }
 
 /** Returns the genesis entry of the log. @throws SmaltiError `STORAGE_CORRUPT` if the log does not hold it. */
-export function genesisEntryIn(options: {
+export function findGenesisEntryInLog(options: {
   readonly log: Pick<GroupLog, 'base' | 'configurations'>;
   readonly platform: { readonly hasher: Hasher };
 }): GenesisEntry {

@@ -16,7 +16,7 @@ export class DiscoveredAddresses {
   readonly #discovery: Discovery;
   readonly #context: Pick<GroupContext, 'note'>;
   readonly #clock: Clock;
-  readonly #everyMs: number;
+  readonly #intervalMs: number;
   readonly #isNeeded: () => boolean;
   readonly #changed: () => void;
   /** The result of the last successful lookup. */
@@ -39,7 +39,7 @@ export class DiscoveredAddresses {
     this.#discovery = discovery;
     this.#context = context;
     this.#clock = clock;
-    this.#everyMs = everyMs;
+    this.#intervalMs = everyMs;
     this.#isNeeded = isNeeded;
     this.#changed = changed;
   }
@@ -88,7 +88,7 @@ export class DiscoveredAddresses {
     if (problem !== null && problem !== this.problem) this.#context.note('warn', problem);
     this.#lookup = null;
     this.#timer?.cancel();
-    this.#timer = this.#clock.setTimer(this.#everyMs, () => this.poll());
+    this.#timer = this.#clock.setTimer(this.#intervalMs, () => this.poll());
     this.addresses = addresses;
     this.problem = problem;
     this.#changed();

@@ -20,7 +20,7 @@ import type { RuntimeOptions } from '../context/runtime-options.ts';
 import type { Presences } from '../members/presences.ts';
 import { type Bonds, keyOfBond } from '../peers/bonds.ts';
 import { openGenesisEntry } from './bootstrap.ts';
-import type { Founding } from './bootstrap-decision.ts';
+import type { BootstrapDecision } from './bootstrap-decision.ts';
 import type { BootstrapWarning } from './bootstrap-warning.ts';
 import { DiscoveredAddresses } from './discovered-addresses.ts';
 
@@ -40,14 +40,14 @@ export interface DiscoveryDeps {
   isForming(): boolean;
   nodeAt(address: string): MemberKey | null;
   dial(addresses: readonly string[]): void;
-  /** Evaluates `chooseCluster` and `founding` again. */
+  /** Evaluates `chooseCluster` and `decideBootstrap` again. */
   check(): void;
   /** Joins the cluster of this genesis entry. */
   accept(bond: Bond, body: GenesisMessage): void;
 }
 
 /** A call of `init` in progress, which is the operator's permission to bootstrap. */
-interface Permission {
+interface InitPermission {
   /** The set of discovered nodes that this permission applies to; null until the discovered nodes first agree on who they are. */
   nodes: string | null;
   resolve(cluster: ClusterId): void;
@@ -55,7 +55,7 @@ interface Permission {
 }
 
 /** A genesis entry that a peer has sent. */
-interface Offer {
+interface GenesisOffer {
   readonly body: GenesisMessage;
   readonly cluster: ClusterId;
 }
@@ -72,17 +72,17 @@ export class DiscoveryBootstrap {
   readonly #options: RuntimeOptions;
   readonly #context: Context;
   readonly #deps: DiscoveryDeps;
-  readonly found: DiscoveredAddresses;
+  readonly discovered: DiscoveredAddresses;
   /** Repeats the checks while this node is uninitialized, because a dial that reaches an already connected node causes no event. */
   readonly #retry: Retry;
-  readonly #permissions = new Set<Permission>();
-  readonly #offers = new Map<Bond, Offer>();
+  readonly #permissions = new Set<InitPermission>();
+  readonly #offers = new Map<Bond, GenesisOffer>();
   /** The discovered addresses whose dial has failed at least once. */
   readonly #refused = new Set<string>();
   /** The deadline for choosing a cluster while dials are outstanding; null until a peer offers a cluster. */
-  #chooseBy: number | null = null;
+  #choiceDeadline: number | null = null;
   #hasChosen = false;
-  #why = '';
+  #waitReason = '';
 
   constructor(discovery: Discovery, options: RuntimeOptions, context: Context, deps: DiscoveryDeps) {
     const { platform, timing } = options;
@@ -94,14 +94,14 @@ export class DiscoveryBootstrap {
     const isNeeded = (): boolean =>
       /* mark: restored-node-looks */ deps.isForming() ||
       !(context.consensus.leads || context.consensus.leader !== null);
-    this.found = new DiscoveredAddresses(
+    this.discovered = new DiscoveredAddresses(
       discovery,
       context,
       platform.clock,
       timing.electionMinMs,
       isNeeded,
       () => {
-        const { addresses } = this.found;
+        const { addresses } = this.discovered;
         for (const address of this.#refused) if (!addresses.includes(address)) this.#refused.delete(address);
         deps.dial(addresses);
         deps.check();
@@ -110,11 +110,11 @@ export class DiscoveryBootstrap {
   }
 
   start(): void {
-    this.found.poll();
+    this.discovered.poll();
   }
 
   refused({ address }: Refusal): void {
-    if (this.found.addresses.includes(address)) this.#refused.add(address);
+    if (this.discovered.addresses.includes(address)) this.#refused.add(address);
   }
 
   /** Handles a genesis entry from a peer. */
@@ -122,7 +122,7 @@ export class DiscoveryBootstrap {
     const { clock, hasher } = this.#options.platform;
     try {
       this.#offers.set(bond, { body, cluster: openGenesisEntry(body.entry, hasher).genesis.cluster });
-      this.#chooseBy ??= clock.now() + this.#options.timing.electionMaxMs;
+      this.#choiceDeadline ??= clock.now() + this.#options.timing.electionMaxMs;
     } catch (error) {
       this.#context.note(
         'warn',
@@ -134,24 +134,24 @@ export class DiscoveryBootstrap {
   /** Joins the offered cluster once the discovered nodes have had time to answer, unless they belong to different clusters. */
   chooseCluster(): void {
     const { bonds, nodeAt } = this.#deps;
-    this.#retry.later();
+    this.#retry.schedule();
     for (const bond of this.#offers.keys())
       if (bonds.get(keyOfBond(bond)) !== bond) this.#offers.delete(bond);
     const [first] = this.#offers;
-    if (first === undefined) this.#chooseBy = null;
+    if (first === undefined) this.#choiceDeadline = null;
     if (first === undefined || this.#hasChosen || /* mark: discovered-clusters */ this.#clusters().length > 1)
       return;
-    const { addresses, problem } = this.found;
+    const { addresses, problem } = this.discovered;
     const isSettled =
       problem === null && addresses.every((each) => this.#refused.has(each) || nodeAt(each) !== null);
-    if (!isSettled && this.#options.platform.clock.now() < (this.#chooseBy ?? 0)) return;
+    if (!isSettled && this.#options.platform.clock.now() < (this.#choiceDeadline ?? 0)) return;
     this.#hasChosen = true;
     this.#deps.accept(first[0], first[1].body);
   }
 
   /** Returns this node's bootstrap decision, and announces to its peers which nodes it has discovered. */
-  founding(): Founding {
-    const nodes = this.#survey();
+  decideBootstrap(): BootstrapDecision {
+    const nodes = this.#collectDiscoveredNodes();
     const discovered = typeof nodes === 'string' ? [] : [...nodes.keys()].sort();
     const obstacle = typeof nodes === 'string' ? nodes : this.#disagreement(discovered);
     const permitted = this.#isPermitted(discovered.join(), obstacle === null);
@@ -160,10 +160,10 @@ export class DiscoveryBootstrap {
       permitted,
       observer: this.#options.preference === 'observer',
     });
-    const founding =
-      obstacle === null && typeof nodes !== 'string' ? this.#decide(nodes) : waits(obstacle ?? '');
-    this.#why = founding.type === 'founds' ? 'this node is about to bootstrap' : founding.why;
-    return founding;
+    const decision =
+      obstacle === null && typeof nodes !== 'string' ? this.#decide(nodes) : waitDecision(obstacle ?? '');
+    this.#waitReason = decision.type === 'bootstraps' ? 'this node is about to bootstrap' : decision.why;
+    return decision;
   }
 
   /** Implements `Members.init` on an uninitialized node. */
@@ -173,12 +173,13 @@ export class DiscoveryBootstrap {
       const text = `init is refused: this node may only join cluster ${cluster}. To create a new one, start it without cluster (--cluster)`;
       throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
     }
-    const { timeoutMs = DEFAULT_CALL_TIMEOUT_MS + this.#options.listenMs } = options;
-    const late = () => callError('TIMEOUT', `init timed out after ${timeoutMs} ms: ${this.#why}`, 'unknown');
+    const { timeoutMs = DEFAULT_CALL_TIMEOUT_MS + this.#options.bootstrapDelayMs } = options;
+    const late = () =>
+      callError('TIMEOUT', `init timed out after ${timeoutMs} ms: ${this.#waitReason}`, 'unknown');
     return waitFor(
       platform.clock,
       { ...options, timeoutMs },
-      { outcome: 'unknown', late },
+      { outcome: 'unknown', timeoutError: late },
       (resolve, reject) => {
         const permission = { nodes: null, resolve, reject };
         this.#permissions.add(permission);
@@ -198,7 +199,7 @@ export class DiscoveryBootstrap {
 
   close(): void {
     this.#retry.close();
-    this.found.close();
+    this.discovered.close();
     for (const permission of [...this.#permissions]) permission.reject(closed('unknown'));
   }
 
@@ -211,8 +212,8 @@ export class DiscoveryBootstrap {
   }
 
   /** Returns the discovered nodes with their addresses if all have answered and are uninitialized; otherwise the reason why not. */
-  #survey(): Map<MemberKey, string> | string {
-    const { addresses, problem } = this.found;
+  #collectDiscoveredNodes(): Map<MemberKey, string> | string {
+    const { addresses, problem } = this.discovered;
     const pinned = this.#options.cluster;
     if (pinned !== null) return problem ?? `waiting to discover a member of cluster ${pinned}`;
     const clusters = this.#clusters();
@@ -241,7 +242,7 @@ export class DiscoveryBootstrap {
     if (new Set(discovered.map(memberId)).size < discovered.length)
       return 'two discovered nodes have the same id';
     const other = discovered.find(
-      (key) => key !== self && presences.of(key).discovered.join() !== discovered.join(),
+      (key) => key !== self && presences.stateOf(key).discovered.join() !== discovered.join(),
     );
     if (other !== undefined)
       return `${memberId(other)} has not discovered the same nodes, or runs an older release`;
@@ -273,35 +274,39 @@ export class DiscoveryBootstrap {
     );
   }
 
-  #decide(nodes: ReadonlyMap<MemberKey, string>): Founding {
+  #decide(nodes: ReadonlyMap<MemberKey, string>): BootstrapDecision {
     const { self } = this.#context;
     const keys = [...nodes.keys()].sort();
-    if (!keys.some((key) => this.#deps.presences.of(key).permitted)) {
+    if (!keys.some((key) => this.#deps.presences.stateOf(key).permitted)) {
       const { warning } = this.#deps;
-      warning.expected();
+      warning.onBootstrapImminent();
       const found = `found ${keys.length} nodes and no cluster`;
       const init = 'run smalti init, or call members.init(), once';
-      return waits(
+      return waitDecision(
         warning.text === null
           ? `${found}: to create a new one, ${init}`
           : `${found}. To create an empty one, ${init}; but ${warning.text}`,
       );
     }
     const voters = this.#voters(keys);
-    const [founder = self] = voters;
-    if (founder !== self) return waits(`waiting for ${memberId(founder)} to bootstrap the cluster`);
-    return { type: 'founds', members: voters.map((key) => this.#memberOf(key, nodes.get(key) ?? '')) };
+    const [bootstrapper = self] = voters;
+    if (bootstrapper !== self)
+      return waitDecision(`waiting for ${memberId(bootstrapper)} to bootstrap the cluster`);
+    return {
+      type: 'bootstraps',
+      members: voters.map((key) => this.#createMember(key, nodes.get(key) ?? '')),
+    };
   }
 
   /** Returns the initial voters among these sorted keys. The other nodes join afterwards. */
   #voters(keys: readonly MemberKey[]): MemberKey[] {
     const { preference, voters } = this.#options;
     const isObserver = (key: MemberKey): boolean =>
-      key === this.#context.self ? preference === 'observer' : this.#deps.presences.of(key).observer;
+      key === this.#context.self ? preference === 'observer' : this.#deps.presences.stateOf(key).observer;
     return keys.filter((key) => !isObserver(key)).slice(0, voters ?? DEFAULT_VOTERS);
   }
 
-  #memberOf(key: MemberKey, foundAt: string): Member {
+  #createMember(key: MemberKey, foundAt: string): Member {
     const { transport, preference } = this.#options;
     const isSelf = key === this.#context.self;
     const advertised = isSelf ? transport.address : this.#deps.bonds.get(key)?.peer.address;
@@ -310,6 +315,6 @@ export class DiscoveryBootstrap {
   }
 }
 
-function waits(why: string): Founding {
+function waitDecision(why: string): BootstrapDecision {
   return { type: 'waits', missing: [], why };
 }

@@ -5,11 +5,11 @@ import type { RuntimeOptions } from '../context/runtime-options.ts';
 import { hasQuorum } from '../engine/state/quorum.ts';
 import type { DiscoveredAddresses } from './discovered-addresses.ts';
 
-type Options = Pick<RuntimeOptions, 'named' | 'contacts' | 'identity' | 'platform' | 'timing'>;
+type Options = Pick<RuntimeOptions, 'configuredPeers' | 'joinAddresses' | 'identity' | 'platform' | 'timing'>;
 type Context = Pick<GroupContext, 'self' | 'consensus' | 'note' | 'fail'>;
 
 /** An empty node may join either cluster, so a node that is emptied while another old one runs can end up in the old cluster again. */
-const EMPTY_THE_OLD =
+const WIPE_OLD_NODES_ADVICE =
   'first stop all nodes of the old cluster, then move their data directories aside, and start them with empty ones';
 
 /** The dependencies of {@link ForeignPeers}, besides the group context. */
@@ -37,7 +37,7 @@ export class ForeignPeers {
   readonly #options: Options;
   readonly #context: Context;
   readonly #deps: ForeignPeersDeps;
-  readonly #named: readonly string[];
+  readonly #configuredAddresses: readonly string[];
   /** The last refusal of each configured address that has not connected since. */
   readonly #refusals = new Map<string, Refusal>();
   readonly #retry: Retry;
@@ -47,11 +47,13 @@ export class ForeignPeers {
   #suspension: string | null = null;
 
   constructor(options: Options, context: Context, deps: ForeignPeersDeps) {
-    const { named, identity, platform, timing } = options;
+    const { configuredPeers, identity, platform, timing } = options;
     this.#options = options;
     this.#context = context;
     this.#deps = deps;
-    this.#named = [...named].filter(([id]) => id !== identity.node).map(([, address]) => address);
+    this.#configuredAddresses = [...configuredPeers]
+      .filter(([id]) => id !== identity.node)
+      .map(([, address]) => address);
     this.#retry = new Retry(platform.clock, timing.heartbeatMs, () => this.check());
   }
 
@@ -72,13 +74,20 @@ export class ForeignPeers {
     const [address] = this.foreign;
     return address === undefined
       ? null
-      : `${foreignText(address)}. Correct the address; or, if one cluster replaces the other, ${EMPTY_THE_OLD}`;
+      : `${foreignText(address)}. Correct the address; or, if one cluster replaces the other, ${WIPE_OLD_NODES_ADVICE}`;
   }
 
   get #addresses(): readonly string[] {
-    if (!this.#deps.isForming()) return this.#named;
+    if (!this.#deps.isForming()) return this.#configuredAddresses;
     const discovered = /* mark: probed-discoveries */ this.#deps.discovered()?.addresses ?? [];
-    return [...new Set([...this.#named, ...this.#options.contacts, ...discovered, ...this.foreign])];
+    return [
+      ...new Set([
+        ...this.#configuredAddresses,
+        ...this.#options.joinAddresses,
+        ...discovered,
+        ...this.foreign,
+      ]),
+    ];
   }
 
   /** Why discovery may have missed a node that this node must probe, or null. */
@@ -93,7 +102,7 @@ export class ForeignPeers {
     this.#hasBegun = true;
     if (this.#isSoleVoter())
       this.#probeUntil = this.#options.platform.clock.now() + DEFAULT_BOND_LIMITS.handshakeMs;
-    this.#retry.later();
+    this.#retry.schedule();
     this.#suspend(this.#probeUntil === null ? null : 'this node is the only voter, and is probing its peers');
   }
 
@@ -124,7 +133,7 @@ export class ForeignPeers {
       /* mark: awaited-lookup */ this.#lookupProblem !== null ||
       unconnected.some((address) => !this.#refusals.has(address));
     if (isWaiting && this.#options.platform.clock.now() < this.#probeUntil) {
-      this.#retry.later();
+      this.#retry.schedule();
       return;
     }
     this.#probeUntil = null;
@@ -160,7 +169,7 @@ function foreignText(address: string): string {
 function conflictText(address: string, isRestored: boolean): string {
   const conflict = `${foreignText(address)}, so both would grant the same locks`;
   return isRestored
-    ? `this node is the only voter of a restored cluster, and ${conflict}. To replace that cluster, ${EMPTY_THE_OLD}. Restore only one node`
+    ? `this node is the only voter of a restored cluster, and ${conflict}. To replace that cluster, ${WIPE_OLD_NODES_ADVICE}. Restore only one node`
     : `this node is the only voter of its cluster, and ${conflict}. Keep the data of one node, and start ` +
         'the others with empty directories and join (--join); or correct the address in peers';
 }

@@ -1,6 +1,6 @@
 import { type GroupId, SmaltiError } from '@smalti/core';
 import type { GroupNames } from '../api/group.ts';
-import { isRecipeOf, type Recipe } from '../rollback/generation-record.ts';
+import { coversGroup, type GroupIdInputs } from '../rollback/generation-record.ts';
 
 const REPLAY = 'smalti/log-replay/1';
 const SNAPSHOT = 'smalti/snapshot-sync/1';
@@ -19,7 +19,7 @@ const MAX_GUESSED_STRATEGIES = 8;
 export interface StoredGroups {
   /** The groups that have entries in the store and are not open. */
   readonly closed: readonly GroupId[];
-  readonly recipes: readonly Recipe[];
+  readonly groupIdInputs: readonly GroupIdInputs[];
   derive(names: GroupNames): readonly GroupId[];
 }
 
@@ -32,8 +32,8 @@ export interface StoredGroups {
  * @returns a stored group that may be the same group with another machine signature or unknown strategies, or null.
  * @throws SmaltiError `STORAGE_FOREIGN` if a stored group differs only in its strategies.
  */
-export function refuseHiddenLog(join: GroupNames, slot: GroupId, stored: StoredGroups): GroupId | null {
-  const { closed, recipes } = stored;
+export function refuseLogUnderOtherId(join: GroupNames, slot: GroupId, stored: StoredGroups): GroupId | null {
+  const { closed, groupIdInputs } = stored;
   if (closed.length === 0 || join.group !== undefined) return null;
   const find = (machine: string, strategies: readonly string[]): GroupId | undefined => {
     const namedBy = strategies.map((signature) => ({ signature }));
@@ -41,9 +41,9 @@ export function refuseHiddenLog(join: GroupNames, slot: GroupId, stored: StoredG
       .derive({ ...join, machine: { signature: machine }, namedBy })
       .find((id) => closed.includes(id));
   };
-  const unknown = closed.find((id) => !recipes.some((recipe) => isRecipeOf(recipe, id)));
-  const guesses = unknown === undefined ? [] : [...USUAL_STRATEGIES, ...subsetsOf(join.sync)];
-  for (const strategies of [...recipes.map((recipe) => recipe.strategies), ...guesses]) {
+  const unknown = closed.find((id) => !groupIdInputs.some((inputs) => coversGroup(inputs, id)));
+  const guesses = unknown === undefined ? [] : [...USUAL_STRATEGIES, ...listSubsets(join.sync)];
+  for (const strategies of [...groupIdInputs.map((inputs) => inputs.strategies), ...guesses]) {
     const group = find(join.machine.signature, strategies);
     if (group === undefined) continue;
     const namedBy = strategies.map((signature) => `{ signature: '${signature}' }`).join(', ');
@@ -52,15 +52,21 @@ export function refuseHiddenLog(join: GroupNames, slot: GroupId, stored: StoredG
       `To continue it, pass namedBy: [${namedBy}]. To create a second, empty group, pass group: '${slot}'`;
     throw new SmaltiError('STORAGE_FOREIGN', message, { details: { group, strategies } });
   }
-  return recipes.map(({ machine, strategies }) => find(machine, strategies)).find(Boolean) ?? unknown ?? null;
+  return (
+    groupIdInputs.map(({ machine, strategies }) => find(machine, strategies)).find(Boolean) ?? unknown ?? null
+  );
 }
 
 /**
  * The `group` option overrides the derived id, which otherwise ties a log to its state machine.
  * @throws SmaltiError `STORAGE_FOREIGN` if another state machine wrote the group's log.
  */
-export function refuseOtherMachine({ machine }: GroupNames, slot: GroupId, recipes: readonly Recipe[]): void {
-  const writtenBy = recipes.find((recipe) => isRecipeOf(recipe, slot))?.machine;
+export function refuseOtherMachine(
+  { machine }: GroupNames,
+  slot: GroupId,
+  groupIdInputs: readonly GroupIdInputs[],
+): void {
+  const writtenBy = groupIdInputs.find((inputs) => coversGroup(inputs, slot))?.machine;
   if (writtenBy === undefined || writtenBy === machine.signature) return;
   const message =
     `the log of group ${slot} was written by the state machine ${writtenBy}, but this program has ${machine.signature}; ` +
@@ -68,7 +74,7 @@ export function refuseOtherMachine({ machine }: GroupNames, slot: GroupId, recip
   throw new SmaltiError('STORAGE_FOREIGN', message, { details: { group: slot, machine: writtenBy } });
 }
 
-function subsetsOf(strategies: GroupNames['sync']): string[][] {
+function listSubsets(strategies: GroupNames['sync']): string[][] {
   const sets: string[][] = [[]];
   for (const { signature } of strategies.slice(0, MAX_GUESSED_STRATEGIES)) {
     sets.push(...sets.map((set) => [...set, signature]));

@@ -6,7 +6,7 @@ import type { RuntimeOptions } from '../context/runtime-options.ts';
 import { hasQuorum } from '../engine/state/quorum.ts';
 import type { Bonds } from '../peers/bonds.ts';
 
-type Options = Pick<RuntimeOptions, 'restored' | 'named' | 'platform' | 'timing'>;
+type Options = Pick<RuntimeOptions, 'restored' | 'configuredPeers' | 'platform' | 'timing'>;
 type Context = Pick<GroupContext, 'self' | 'consensus' | 'note'>;
 
 /** The dependencies of {@link Invitations}, besides the group context. */
@@ -61,7 +61,7 @@ export class Invitations {
   /** Returns true if this node has yet to add the node with this id. */
   awaits(id: PeerId): boolean {
     if (!this.isForming || id === memberId(this.#context.self)) return false;
-    return /* mark: invitee-is-listed */ this.#options.named.has(id) && !this.#joined.has(id);
+    return /* mark: invitee-is-listed */ this.#options.configuredPeers.has(id) && !this.#joined.has(id);
   }
 
   /** Called whenever a peer connection starts or ends, or the configuration changes. */
@@ -70,14 +70,14 @@ export class Invitations {
     const { self, consensus } = this.#context;
     if (record === null || consensus.view === null) return;
     const before = this.#joined.size;
-    for (const id of consensus.view.everNamedIds()) if (id !== memberId(self)) this.#joined.add(id);
+    for (const id of consensus.view.allTimeMemberIds()) if (id !== memberId(self)) this.#joined.add(id);
     if (/* mark: cluster-has-formed */ this.#hasFormed()) {
       this.#record = null;
       record.end();
       return;
     }
     if (this.#joined.size > before) record.update([...this.#joined].sort());
-    if (this.#nextInvitee() !== undefined) this.#retry.later();
+    if (this.#nextInvitee() !== undefined) this.#retry.schedule();
   }
 
   close(): void {
@@ -88,7 +88,7 @@ export class Invitations {
   /** A node without peers may get them at a later start, so its cluster has formed only when this node is no longer a quorum by itself. */
   #hasFormed(): boolean {
     const { self, consensus } = this.#context;
-    const peers = [...this.#options.named.keys()].filter((id) => id !== memberId(self));
+    const peers = [...this.#options.configuredPeers.keys()].filter((id) => id !== memberId(self));
     if (peers.length > 0) return peers.every((id) => this.#joined.has(id));
     return !consensus.changing && !hasQuorum(consensus.configuration, (key) => key === self);
   }
@@ -104,7 +104,7 @@ export class Invitations {
     if (peer === undefined || this.#isAsking || view === null || view.leader === null || view.changing)
       return;
     const { id, incarnation } = peer;
-    const address = this.#options.named.get(id) ?? '';
+    const address = this.#options.configuredPeers.get(id) ?? '';
     this.#isAsking = true;
     void this.#deps
       .invite({ id, incarnation, address, preference: 'normal' }, view.configurationIndex)

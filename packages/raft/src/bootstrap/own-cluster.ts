@@ -16,10 +16,10 @@ import type { CallOptions } from '../api/options.ts';
 import type { FoundingStatus } from '../api/status.ts';
 import type { GroupContext } from '../context/context.ts';
 import type { RuntimeOptions } from '../context/runtime-options.ts';
-import { EXTENSION_SINCE, type Presences } from '../members/presences.ts';
+import { MIN_EXTENSION_PROTOCOL, type Presences } from '../members/presences.ts';
 import { type Bonds, keyOfBond } from '../peers/bonds.ts';
 import type { PeerWire } from '../peers/peer-wire.ts';
-import { Bootstrap, type GenesisEntry, genesisEntryIn } from './bootstrap.ts';
+import { Bootstrap, findGenesisEntryInLog, type GenesisEntry } from './bootstrap.ts';
 import { BootstrapWarning } from './bootstrap-warning.ts';
 import { DiscoveryBootstrap } from './discovery-bootstrap.ts';
 import { ForeignPeers } from './foreign-peers.ts';
@@ -41,11 +41,11 @@ export interface OwnClusterDeps extends InvitationsDeps {
   /** The oldest state machine version that this node supports. A cluster that this node bootstraps starts at that version. */
   readonly oldestVersion: number;
   /** Returns the initial members that the peer lists, or null if it does not report them. */
-  foundersOf(bond: Bond): readonly string[] | null;
+  initialMembersListedBy(bond: Bond): readonly string[] | null;
   /** Called when the node belongs to a cluster, either from its log or after bootstrap. */
   begin(genesisEntry: GenesisEntry): void;
   /** Returns true once the group has ended. */
-  over(): boolean;
+  isEnded(): boolean;
 }
 
 /**
@@ -62,7 +62,7 @@ export class OwnCluster {
   readonly #deps: OwnClusterDeps;
   #bootstrap: Bootstrap | null = null;
   #genesisEntry: GenesisEntry | null = null;
-  #isFoundedAlone = false;
+  #isBootstrappedAlone = false;
 
   constructor(
     options: RuntimeOptions,
@@ -78,7 +78,7 @@ export class OwnCluster {
     this.foreignPeers = new ForeignPeers(options, context, {
       ...deps,
       isForming,
-      discovered: () => this.#discovery?.found ?? null,
+      discovered: () => this.#discovery?.discovered ?? null,
     });
     this.#discovery =
       options.discovery === null
@@ -96,10 +96,10 @@ export class OwnCluster {
   }
 
   /** A node with `cluster` or `join` never bootstraps. A node without other peers bootstraps only with `bootstrap`. */
-  get #founds(): boolean {
-    const { bootstrap, cluster, contacts, named, identity } = this.#options;
-    if (cluster !== null || contacts.length > 0 || !named.has(identity.node)) return false;
-    return bootstrap || named.size > 1;
+  get #mayBootstrap(): boolean {
+    const { bootstrap, cluster, joinAddresses, configuredPeers, identity } = this.#options;
+    if (cluster !== null || joinAddresses.length > 0 || !configuredPeers.has(identity.node)) return false;
+    return bootstrap || configuredPeers.size > 1;
   }
 
   get genesisEntry(): GenesisEntry | null {
@@ -110,8 +110,8 @@ export class OwnCluster {
    * True if this process bootstrapped the cluster as its only member. It is false after a restart, because the directory could be an old
    * copy that lacks later members.
    */
-  get isFoundedAlone(): boolean {
-    return this.#isFoundedAlone;
+  get isBootstrappedAlone(): boolean {
+    return this.#isBootstrappedAlone;
   }
 
   get group(): GroupId {
@@ -119,13 +119,15 @@ export class OwnCluster {
   }
 
   /** The sorted ids of the members with which this node would bootstrap, including its own id. Empty once it belongs to a cluster. */
-  get founders(): readonly string[] {
-    return this.#genesisEntry === null && this.#founds ? [...this.#options.named.keys()].sort() : [];
+  get initialMembers(): readonly string[] {
+    return this.#genesisEntry === null && this.#mayBootstrap
+      ? [...this.#options.configuredPeers.keys()].sort()
+      : [];
   }
 
   /** The condition that bootstrap is waiting for; null if this node is not meant to bootstrap. */
-  get founding(): FoundingStatus | null {
-    return this.#bootstrap?.founding ?? null;
+  get bootstrapStatus(): FoundingStatus | null {
+    return this.#bootstrap?.waitStatus ?? null;
   }
 
   /**
@@ -137,10 +139,10 @@ export class OwnCluster {
   start(restored: GenesisEntry | null): void {
     const { log, bootstrap } = this.#options;
     if (log.last.index === 0) {
-      this.#bootstrap = this.#await();
+      this.#bootstrap = this.#createBootstrap();
       return;
     }
-    const genesisEntry = restored ?? genesisEntryIn(this.#options);
+    const genesisEntry = restored ?? findGenesisEntryInLog(this.#options);
     const { cluster } = genesisEntry.genesis;
     const wanted = this.#options.cluster;
     if (wanted !== null && cluster !== wanted) {
@@ -151,7 +153,7 @@ export class OwnCluster {
     }
     if (bootstrap) this.#context.note('info', 'the cluster already exists: --bootstrap is ignored');
     this.#invitations.start(cluster);
-    this.#become(genesisEntry);
+    this.#adoptCluster(genesisEntry);
     this.#discovery?.onBootstrapped(cluster);
   }
 
@@ -208,18 +210,18 @@ export class OwnCluster {
     this.#deps.wire.send(keyOfBond(bond), {
       type: 'birth',
       entry: genesisEntry.entry.frame,
-      member: this.#has(bond.peer.id),
+      member: this.#hasMember(bond.peer.id),
     });
   }
 
   /** Handles a new configuration, or its commit. It resends the genesis entry, because an uninitialized peer may have become a member. */
-  configured(): void {
+  onConfiguration(): void {
     this.#invitations.check();
     for (const [, bond] of this.#deps.bonds.entries())
-      if (this.#has(bond.peer.id)) this.sendGenesisEntry(bond);
+      if (this.#hasMember(bond.peer.id)) this.sendGenesisEntry(bond);
   }
 
-  #has(id: PeerId): boolean {
+  #hasMember(id: PeerId): boolean {
     return membersOf(this.#context.consensus.configuration).some((member) => member.id === id);
   }
 
@@ -247,7 +249,7 @@ export class OwnCluster {
         incarnation: identity.incarnation,
         boot,
         cluster: this.#genesisEntry?.genesis.cluster ?? null,
-        bootstrapping: this.#options.bootstrap && this.#founds && this.#genesisEntry === null,
+        bootstrapping: this.#options.bootstrap && this.#mayBootstrap && this.#genesisEntry === null,
         address: transport.address,
         protocol: { min: this.#oldestProtocol, max: GROUP_PROTOCOL },
       }),
@@ -258,32 +260,35 @@ export class OwnCluster {
   get #oldestProtocol(): number {
     return this.#context.consensus.configuration.extension === undefined
       ? OLDEST_GROUP_PROTOCOL
-      : EXTENSION_SINCE;
+      : MIN_EXTENSION_PROTOCOL;
   }
 
-  #become(genesisEntry: GenesisEntry): void {
+  #adoptCluster(genesisEntry: GenesisEntry): void {
     this.#bootstrap = null;
     this.#genesisEntry = genesisEntry;
     this.#deps.wire.setCluster(genesisEntry.framer, this.#options.platform.hasher);
     this.#deps.begin(genesisEntry);
   }
 
-  #await(): Bootstrap {
-    const { bonds, oldestVersion, foundersOf } = this.#deps;
+  #createBootstrap(): Bootstrap {
+    const { bonds, oldestVersion, initialMembersListedBy } = this.#deps;
     return new Bootstrap(this.#options, this.#context, {
-      founds: this.#founds || this.#discovery !== null,
-      discovered: () => this.#discovery?.founding() ?? null,
+      mayBootstrap: this.#mayBootstrap || this.#discovery !== null,
+      discoveryDecision: () => this.#discovery?.decideBootstrap() ?? null,
       machineVersion: oldestVersion,
-      imminent: () => this.#warning.expected(),
-      met: () => bonds.entries().map(([, bond]) => ({ peer: bond.peer, founders: foundersOf(bond) })),
-      over: () => this.#deps.over(),
+      onImminent: () => this.#warning.onBootstrapImminent(),
+      connectedPeers: () =>
+        bonds
+          .entries()
+          .map(([, bond]) => ({ peer: bond.peer, initialMembers: initialMembersListedBy(bond) })),
+      isEnded: () => this.#deps.isEnded(),
       onBootstrapped: (genesisEntry) => {
-        if (this.#deps.over()) return;
+        if (this.#deps.isEnded()) return;
         this.#context.note('info', `belongs to cluster ${genesisEntry.genesis.cluster}`);
         const members = membersOf(genesisEntry.genesis.configuration).map(keyOf);
-        this.#isFoundedAlone = members.length === 1 && members[0] === this.#context.self;
+        this.#isBootstrappedAlone = members.length === 1 && members[0] === this.#context.self;
         this.#warning.onBootstrapped(genesisEntry.genesis.cluster, members.includes(this.#context.self));
-        this.#become(genesisEntry);
+        this.#adoptCluster(genesisEntry);
         for (const [, bond] of bonds.entries()) this.sendGenesisEntry(bond);
         this.#discovery?.onBootstrapped(genesisEntry.genesis.cluster);
       },

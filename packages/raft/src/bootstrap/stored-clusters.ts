@@ -7,7 +7,7 @@ import {
   type Hasher,
   type LogStore,
 } from '@smalti/core';
-import { settled } from '../async/await-callback.ts';
+import { awaitCallback } from '../async/await-callback.ts';
 
 /**
  * Records the clusters whose logs a store holds. A log is found by a group id that is derived from the keys, so changing the keys hides
@@ -44,9 +44,9 @@ export class StoredClusters {
   async scan(passed: (slot: GroupId) => boolean): Promise<void> {
     for (const slot of this.#store.groups) {
       if (this.#joined.has(slot) || this.#samples.has(slot) || passed(slot)) continue;
-      const log = await settled<GroupLog>((done) => this.#store.openGroup(slot, done));
+      const log = await awaitCallback<GroupLog>((done) => this.#store.openGroup(slot, done));
       this.#samples.set(slot, log.configurations[0] ?? null);
-      await settled((done) => log.close(done));
+      await awaitCallback((done) => log.close(done));
     }
   }
 

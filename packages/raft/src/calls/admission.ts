@@ -1,14 +1,17 @@
 import { type Clock, DEFAULT_CALL_TIMEOUT_MS, type Outcome, SmaltiError } from '@smalti/core';
-import { because, Overloaded, retryAfter } from '../api/errors.ts';
+import { clampRetryAfterMs, errorWithCause, Overloaded } from '../api/errors.ts';
 import type { ReadyOptions } from '../api/group.ts';
 import type { Limits } from '../api/options.ts';
-import { atOnce, waitFor } from '../api/wait-for.ts';
+import { resolveImmediately, waitFor } from '../api/wait-for.ts';
 import type { Backlog } from './backlog.ts';
 import { DrainRate } from './drain-rate.ts';
 import type { Amount, HandleCalls } from './handle-calls.ts';
 
 type Unit = keyof Amount;
-type Bound = Extract<keyof Limits, 'maxPending' | 'maxPendingBytes' | 'maxHandlePending' | 'maxHandleBytes'>;
+type LimitName = Extract<
+  keyof Limits,
+  'maxPending' | 'maxPendingBytes' | 'maxHandlePending' | 'maxHandleBytes'
+>;
 
 /** The share of a group's limit that is reserved for handles with no pending calls. */
 const RESERVED_SHARE = 1 / 8;
@@ -19,9 +22,9 @@ const RESERVED_SHARE = 1 / 8;
 const RETRY_DRAIN_SHARE = 1 / 8;
 
 /** The limit that blocks a call. */
-interface FullBound {
+interface ExceededLimit {
   readonly unit: Unit;
-  readonly bound: Bound;
+  readonly bound: LimitName;
   readonly limit: number;
   readonly inUse: number;
   /** The amount that must drain before the call fits. */
@@ -32,14 +35,14 @@ interface FullBound {
  * The limits on the pending calls of a handle or a group. A call that exceeds the byte limit by itself is admitted if nothing else is
  * pending. A handle that already has pending calls is called `pressing`, and cannot use the reserved share of the group's limit.
  */
-class Bounds {
+class PendingLimits {
   readonly #limits: Readonly<Record<'all' | 'pressing', Readonly<Amount>>>;
-  readonly #names: Readonly<Record<Unit, Bound>>;
+  readonly #names: Readonly<Record<Unit, LimitName>>;
 
-  constructor(limits: Limits, calls: Bound, bytes: Bound) {
+  constructor(limits: Limits, calls: LimitName, bytes: LimitName) {
     this.#names = { calls, bytes };
     const all = { calls: limits[calls], bytes: limits[bytes] };
-    const less = (most: number): number => most - Math.floor(most * RESERVED_SHARE);
+    const less = (max: number): number => max - Math.floor(max * RESERVED_SHARE);
     this.#limits = { all, pressing: { calls: less(all.calls), bytes: less(all.bytes) } };
   }
 
@@ -47,14 +50,14 @@ class Bounds {
    * Returns true if a call of `bytes` fits within the limits, on top of the pending calls (`waiting`) and the calls that are about to be
    * made (`others`).
    */
-  hasRoom(waiting: Readonly<Amount>, bytes: number, pressing: boolean, others = NONE): boolean {
+  hasCapacity(waiting: Readonly<Amount>, bytes: number, pressing: boolean, others = ZERO_AMOUNT): boolean {
     const limit = pressing ? this.#limits.pressing : this.#limits.all;
     const sum = waiting.bytes + others.bytes;
     return waiting.calls + others.calls < limit.calls && (sum + bytes <= limit.bytes || sum === 0);
   }
 
   /** Returns the limit that blocks a call which does not fit. */
-  fullOf(waiting: Readonly<Amount>, bytes: number, pressing: boolean): FullBound {
+  findExceededLimit(waiting: Readonly<Amount>, bytes: number, pressing: boolean): ExceededLimit {
     const limits = pressing ? this.#limits.pressing : this.#limits.all;
     const unit = waiting.calls >= limits.calls ? 'calls' : 'bytes';
     const limit = limits[unit];
@@ -64,10 +67,10 @@ class Bounds {
   }
 }
 
-const NONE: Readonly<Amount> = { calls: 0, bytes: 0 };
+const ZERO_AMOUNT: Readonly<Amount> = { calls: 0, bytes: 0 };
 
 /** Counts a group's pending commands or reads, and measures their drain rate once per event loop turn. */
-class Waiting implements Amount {
+class PendingCounter implements Amount {
   calls = 0;
   bytes = 0;
   readonly #rates: Readonly<Record<Unit, DrainRate>>;
@@ -77,14 +80,14 @@ class Waiting implements Amount {
     this.#rates = { calls: new DrainRate(clock), bytes: new DrainRate(clock) };
   }
 
-  take(bytes: number): void {
-    if (this.calls === 0) this.#rates.calls.began();
-    if (this.bytes === 0) this.#rates.bytes.began();
+  acquire(bytes: number): void {
+    if (this.calls === 0) this.#rates.calls.recordNonEmpty();
+    if (this.bytes === 0) this.#rates.bytes.recordNonEmpty();
     this.calls += 1;
     this.bytes += bytes;
   }
 
-  give(bytes: number): void {
+  release(bytes: number): void {
     this.calls -= 1;
     this.bytes -= bytes;
     this.#drained.calls += 1;
@@ -93,16 +96,16 @@ class Waiting implements Amount {
 
   updateRates(): void {
     const { calls, bytes } = this.#drained;
-    if (calls > 0) this.#rates.calls.drained(calls);
-    if (bytes > 0) this.#rates.bytes.drained(bytes);
+    if (calls > 0) this.#rates.calls.recordDrained(calls);
+    if (bytes > 0) this.#rates.bytes.recordDrained(bytes);
     this.#drained.calls = 0;
     this.#drained.bytes = 0;
   }
 
   /** Estimates the milliseconds until `amount` has drained. */
-  wait(unit: Unit, amount: number): number {
+  estimateDrainMs(unit: Unit, amount: number): number {
     this.updateRates();
-    return this.#rates[unit].wait(amount);
+    return this.#rates[unit].estimateDrainMs(amount);
   }
 }
 
@@ -128,14 +131,14 @@ interface Waiter {
 export class Admission {
   readonly #offlineReason: () => SmaltiError | null;
   readonly #clock: Clock;
-  readonly #ofHandle: Bounds;
-  readonly #ofGroup: Bounds;
-  readonly #commands: Waiting;
-  readonly #reads: Waiting;
+  readonly #handleLimits: PendingLimits;
+  readonly #groupLimits: PendingLimits;
+  readonly #commands: PendingCounter;
+  readonly #reads: PendingCounter;
   readonly #waiters = new Set<Waiter>();
   #isWakeScheduled = false;
-  #over: SmaltiError | null = null;
-  readonly #backlog: Pick<Backlog, 'isFull' | 'refusal' | 'late'>;
+  #closeError: SmaltiError | null = null;
+  readonly #backlog: Pick<Backlog, 'isFull' | 'refusal' | 'timeoutError'>;
   /** Whether the backlog of uncommitted entries was full at the end of the last event loop turn. */
   #isFull = false;
 
@@ -143,16 +146,16 @@ export class Admission {
   constructor(
     clock: Clock,
     limits: Limits,
-    backlog: Pick<Backlog, 'isFull' | 'refusal' | 'late'>,
+    backlog: Pick<Backlog, 'isFull' | 'refusal' | 'timeoutError'>,
     offlineReason: () => SmaltiError | null = () => null,
   ) {
     this.#backlog = backlog;
     this.#clock = clock;
     this.#offlineReason = offlineReason;
-    this.#ofHandle = new Bounds(limits, 'maxHandlePending', 'maxHandleBytes');
-    this.#ofGroup = new Bounds(limits, 'maxPending', 'maxPendingBytes');
-    this.#commands = new Waiting(clock);
-    this.#reads = new Waiting(clock);
+    this.#handleLimits = new PendingLimits(limits, 'maxHandlePending', 'maxHandleBytes');
+    this.#groupLimits = new PendingLimits(limits, 'maxPending', 'maxPendingBytes');
+    this.#commands = new PendingCounter(clock);
+    this.#reads = new PendingCounter(clock);
   }
 
   /** The bytes of pending commands. */
@@ -170,42 +173,50 @@ export class Admission {
    */
   admit(share: Amount | null, bytes: number, timeoutMs: number | null): void {
     const waiting = this.#commands;
-    if (share !== null && !this.#ofHandle.hasRoom(share, bytes, false))
-      throw this.#handleRefusal(share, bytes);
+    if (share !== null && !this.#handleLimits.hasCapacity(share, bytes, false))
+      throw this.#handleOverloadedError(share, bytes);
     const pressing = share !== null && share.calls > 0;
-    if (!this.#ofGroup.hasRoom(waiting, bytes, pressing)) {
+    if (!this.#groupLimits.hasCapacity(waiting, bytes, pressing)) {
       const outcome = share === null ? 'unknown' : 'not-applied';
-      throw this.#refusal(COMMANDS, waiting, this.#ofGroup.fullOf(waiting, bytes, pressing), outcome);
+      throw this.#overloadedError(
+        COMMANDS,
+        waiting,
+        this.#groupLimits.findExceededLimit(waiting, bytes, pressing),
+        outcome,
+      );
     }
     if (this.#isFull && timeoutMs !== null) {
       const refusal = this.#backlog.refusal(waiting.calls + 1, timeoutMs);
       if (refusal !== null) throw refusal;
     }
-    this.#take(share, waiting, bytes);
+    this.#acquire(share, waiting, bytes);
   }
 
   /** Returns true if {@link admit} would accept the command. */
-  hasRoomForCommand(share: Amount, bytes: number, timeoutMs: number): boolean {
+  canAdmitCommand(share: Amount, bytes: number, timeoutMs: number): boolean {
     return (
-      this.#ofHandle.hasRoom(share, bytes, false) &&
-      this.#ofGroup.hasRoom(this.#commands, bytes, share.calls > 0) &&
+      this.#handleLimits.hasCapacity(share, bytes, false) &&
+      this.#groupLimits.hasCapacity(this.#commands, bytes, share.calls > 0) &&
       !(this.#isFull && this.#backlog.refusal(this.#commands.calls + 1, timeoutMs) !== null)
     );
   }
 
-  /** Returns true if {@link takeRead} would accept a read. */
-  hasRoomForRead(share: Amount): boolean {
-    return this.#ofHandle.hasRoom(share, 0, false) && this.#ofGroup.hasRoom(this.#reads, 0, share.calls > 0);
+  /** Returns true if {@link admitRead} would accept a read. */
+  canAdmitRead(share: Amount): boolean {
+    return (
+      this.#handleLimits.hasCapacity(share, 0, false) &&
+      this.#groupLimits.hasCapacity(this.#reads, 0, share.calls > 0)
+    );
   }
 
   /** Counts an internal command, which has no handle and is never rejected. */
-  take(bytes: number): void {
-    this.#commands.take(bytes);
+  acquire(bytes: number): void {
+    this.#commands.acquire(bytes);
   }
 
   /** Returns an overload error if a full backlog is holding back the pending commands, or null. */
-  overload(): SmaltiError | null {
-    return this.#backlog.late(this.#commands.calls);
+  backlogError(): SmaltiError | null {
+    return this.#backlog.timeoutError(this.#commands.calls);
   }
 
   /** Returns true if the backlog could not take `more` additional commands. */
@@ -214,99 +225,101 @@ export class Admission {
   }
 
   /** Releases the capacity of a settled command. */
-  give(share: Amount | null, bytes: number): void {
-    this.#give(share, this.#commands, bytes);
+  release(share: Amount | null, bytes: number): void {
+    this.#release(share, this.#commands, bytes);
   }
 
   /** Releases `bytes` of a command that is still pending. */
-  shrink(share: Amount | null, bytes: number): void {
+  releaseBytes(share: Amount | null, bytes: number): void {
     if (share !== null) share.bytes -= bytes;
     this.#commands.bytes -= bytes;
-    this.changed();
+    this.scheduleWakeUp();
   }
 
   /** Admits a read. @throws Overloaded if it does not fit. */
-  takeRead(share: Amount): void {
+  admitRead(share: Amount): void {
     const waiting = this.#reads;
-    if (!this.#ofHandle.hasRoom(share, 0, false)) throw this.#handleRefusal(share, 0);
+    if (!this.#handleLimits.hasCapacity(share, 0, false)) throw this.#handleOverloadedError(share, 0);
     const pressing = share.calls > 0;
-    if (!this.#ofGroup.hasRoom(waiting, 0, pressing))
-      throw this.#refusal(READS, waiting, this.#ofGroup.fullOf(waiting, 0, pressing));
-    this.#take(share, waiting, 0);
+    if (!this.#groupLimits.hasCapacity(waiting, 0, pressing))
+      throw this.#overloadedError(READS, waiting, this.#groupLimits.findExceededLimit(waiting, 0, pressing));
+    this.#acquire(share, waiting, 0);
   }
 
   /** Releases the capacity of a finished read. */
-  giveRead(share: Amount): void {
-    this.#give(share, this.#reads, 0);
+  releaseRead(share: Amount): void {
+    this.#release(share, this.#reads, 0);
   }
 
   /** Called at the end of each event loop turn. */
-  turn(): void {
+  endTurn(): void {
     this.#commands.updateRates();
     this.#reads.updateRates();
     this.#isFull = this.#backlog.isFull;
-    this.changed();
+    this.scheduleWakeUp();
   }
 
-  #take(share: Amount | null, waiting: Waiting, bytes: number): void {
-    waiting.take(bytes);
+  #acquire(share: Amount | null, waiting: PendingCounter, bytes: number): void {
+    waiting.acquire(bytes);
     if (share === null) return;
     share.calls += 1;
     share.bytes += bytes;
   }
 
-  #give(share: Amount | null, waiting: Waiting, bytes: number): void {
-    waiting.give(bytes);
+  #release(share: Amount | null, waiting: PendingCounter, bytes: number): void {
+    waiting.release(bytes);
     if (share !== null) {
       share.calls -= 1;
       share.bytes -= bytes;
     }
-    if (this.#waiters.size > 0) this.changed();
+    if (this.#waiters.size > 0) this.scheduleWakeUp();
   }
 
   /**
    * Creates the error for a handle that has reached its limit. The retry estimate assumes that the handle gets its share of the group's
    * drain rate.
    */
-  #handleRefusal(share: Amount, bytes: number): Overloaded {
-    const full = this.#ofHandle.fullOf(share, bytes, false);
+  #handleOverloadedError(share: Amount, bytes: number): Overloaded {
+    const full = this.#handleLimits.findExceededLimit(share, bytes, false);
     const waiting = this.#commands[full.unit] > 0 ? this.#commands : this.#reads;
     const part = Math.max(1, waiting[full.unit] / full.inUse);
-    return this.#refusal('the queue of this handle', waiting, full, 'not-applied', part);
+    return this.#overloadedError('the queue of this handle', waiting, full, 'not-applied', part);
   }
 
-  #refusal(
+  #overloadedError(
     what: string,
-    waiting: Waiting,
-    { unit, bound, limit, inUse, excess }: FullBound,
+    waiting: PendingCounter,
+    { unit, bound, limit, inUse, excess }: ExceededLimit,
     outcome: Outcome = 'not-applied',
     part = 1,
   ): Overloaded {
     const amount = Math.min(Math.max(excess, limit * RETRY_DRAIN_SHARE), inUse) * part;
-    const retryAfterMs = retryAfter(waiting.wait(unit, amount));
+    const retryAfterMs = clampRetryAfterMs(waiting.estimateDrainMs(unit, amount));
     return new Overloaded(what, { bound, limit, inUse, retryAfterMs }, outcome);
   }
 
   /** Resolves when the handle has capacity for a command. Waiters are served in order. */
-  ready({ share }: HandleCalls, options: ReadyOptions): Promise<void> {
+  ready({ pending }: HandleCalls, options: ReadyOptions): Promise<void> {
     const late = (): SmaltiError =>
-      because(
+      errorWithCause(
         'TIMEOUT',
         `timed out after ${options.timeoutMs} ms waiting for space in the command queue`,
         'none',
         this.#offlineReason(),
       );
-    return waitFor<void>(this.#clock, options, { outcome: 'none', late }, (resolve, reject) => {
+    return waitFor<void>(this.#clock, options, { outcome: 'none', timeoutError: late }, (resolve, reject) => {
       const { bytes = 0 } = options;
       checkBytes(bytes);
-      if (this.#over !== null) throw this.#over;
-      const pressing = share.calls > 0;
-      const room =
-        this.#ofHandle.hasRoom(share, bytes, false) && this.#ofGroup.hasRoom(this.#commands, bytes, pressing);
-      if (this.#waiters.size === 0 && room && !this.#isBacklogged(1)) return atOnce(resolve, undefined);
+      if (this.#closeError !== null) throw this.#closeError;
+      const pressing = pending.calls > 0;
+      const capacity =
+        this.#handleLimits.hasCapacity(pending, bytes, false) &&
+        this.#groupLimits.hasCapacity(this.#commands, bytes, pressing);
+      if (this.#waiters.size === 0 && capacity && !this.#isBacklogged(1))
+        return resolveImmediately(resolve, undefined);
       let isLetIn = false;
       const waiter: Waiter = {
-        share,
+        share: pending,
         bytes,
         settle: (error) => {
           isLetIn = error === null;
@@ -315,23 +328,23 @@ export class Admission {
         },
       };
       this.#waiters.add(waiter);
-      this.changed();
+      this.scheduleWakeUp();
       return () => {
         this.#waiters.delete(waiter);
         // This waiter may have been blocking the waiters behind it.
-        if (!isLetIn) this.changed();
+        if (!isLetIn) this.scheduleWakeUp();
       };
     });
   }
 
   /** Rejects all current and future waiters, because the group has ended. */
   close(why: SmaltiError): void {
-    this.#over ??= why;
-    for (const waiter of [...this.#waiters]) waiter.settle(this.#over);
+    this.#closeError ??= why;
+    for (const waiter of [...this.#waiters]) waiter.settle(this.#closeError);
   }
 
   /** Schedules a check of the waiters. Calls that settle together share one check. */
-  changed(): void {
+  scheduleWakeUp(): void {
     if (this.#isWakeScheduled || this.#waiters.size === 0) return;
     this.#isWakeScheduled = true;
     void Promise.resolve().then(() => {
@@ -343,7 +356,7 @@ export class Admission {
   /** Wakes only as many waiters as there is capacity for, since the calls of the other waiters would be rejected. */
   #wakeWaiters(): void {
     const promised = new Map<Amount, Amount>();
-    const promisedTo = (waiting: Amount): Amount => promised.get(waiting) ?? NONE;
+    const promisedTo = (waiting: Amount): Amount => promised.get(waiting) ?? ZERO_AMOUNT;
     const promise = (waiting: Amount, bytes: number): void => {
       const before = promisedTo(waiting);
       promised.set(waiting, { calls: before.calls + 1, bytes: before.bytes + bytes });
@@ -354,11 +367,11 @@ export class Admission {
       if (this.#isBacklogged(more)) return;
       const { share, bytes } = waiter;
       const mine = promisedTo(share);
-      if (!this.#ofHandle.hasRoom(share, bytes, false, mine)) continue;
+      if (!this.#handleLimits.hasCapacity(share, bytes, false, mine)) continue;
       const pressing = share.calls + mine.calls > 0;
       // A smaller call must not overtake a larger one, which could otherwise starve.
       if (pressing && full) continue;
-      if (!this.#ofGroup.hasRoom(this.#commands, bytes, pressing, promisedTo(this.#commands))) {
+      if (!this.#groupLimits.hasCapacity(this.#commands, bytes, pressing, promisedTo(this.#commands))) {
         if (!pressing) return;
         full = true;
         continue;

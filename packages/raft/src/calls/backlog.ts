@@ -1,6 +1,6 @@
 import { type Clock, DEFAULT_CALL_TIMEOUT_MS, type Entry, type Index } from '@smalti/core';
 import type { GroupLimits } from '../api/defaults.ts';
-import { Overloaded, retryAfter } from '../api/errors.ts';
+import { clampRetryAfterMs, Overloaded } from '../api/errors.ts';
 import { entryMemoryBytes } from '../engine/log/entry-window.ts';
 import { DrainRate } from './drain-rate.ts';
 
@@ -10,14 +10,14 @@ const MAX_COMMIT_DELAY_MS = DEFAULT_CALL_TIMEOUT_MS / 2;
 const MIN_BACKLOG_ENTRIES = 256;
 
 /** The window for measuring rates, in milliseconds. A disk or a leader may stall briefly and then process a lot at once. */
-const RATE_MS = 2_000;
+const RATE_WINDOW_MS = 2_000;
 /** A backlog that has lasted for less than this many milliseconds counts as a burst, and causes no rejections. */
 const BURST_MS = 1_000;
 /** Only this share of a timeout is budgeted for queueing: the entry must still commit, and the rate may drop. */
 const SHARE_OF_DEADLINE = 3 / 4;
 
 /** The capacity for new proposals. There is none if either value is 0 or less. */
-export interface Room {
+export interface Capacity {
   readonly entries: number;
   readonly bytes: number;
 }
@@ -32,8 +32,8 @@ export class Backlog {
   readonly #clock: Clock;
   readonly #limits: Pick<GroupLimits, 'maxUncommitted' | 'maxUncommittedBytes'>;
   /** The rate of commits, and the rate at which this node's calls are appended to a leader's log. */
-  readonly #commits: DrainRate;
-  readonly #places: DrainRate;
+  readonly #commitRate: DrainRate;
+  readonly #appendRate: DrainRate;
   /** The time since which this node's calls have been waiting for log capacity without a break; null if no call is waiting. */
   #fullSince: number | null = null;
   #batches: { readonly last: Index; readonly bytes: number }[] = [];
@@ -45,8 +45,8 @@ export class Backlog {
   constructor(clock: Clock, limits: Pick<GroupLimits, 'maxUncommitted' | 'maxUncommittedBytes'>) {
     this.#clock = clock;
     this.#limits = limits;
-    this.#commits = new DrainRate(clock, RATE_MS);
-    this.#places = new DrainRate(clock, RATE_MS);
+    this.#commitRate = new DrainRate(clock, RATE_WINDOW_MS);
+    this.#appendRate = new DrainRate(clock, RATE_WINDOW_MS);
   }
 
   get #entries(): number {
@@ -55,8 +55,9 @@ export class Backlog {
 
   /** Called once per event loop turn while this node leads. */
   update(last: Index, commit: Index): void {
-    if (this.#entries === 0) this.#commits.began();
-    else if (this.#commit !== null && commit > this.#commit) this.#commits.drained(commit - this.#commit);
+    if (this.#entries === 0) this.#commitRate.recordNonEmpty();
+    else if (this.#commit !== null && commit > this.#commit)
+      this.#commitRate.recordDrained(commit - this.#commit);
     this.#last = last;
     this.#commit = commit;
     let settled = 0;
@@ -69,7 +70,7 @@ export class Backlog {
   }
 
   /** Resets the backlog after this node has stopped leading. */
-  forget(): void {
+  reset(): void {
     if (this.#commit === null) return;
     this.#commit = null;
     this.setFull(false);
@@ -78,7 +79,7 @@ export class Backlog {
   }
 
   /** Records proposed entries. */
-  proposed(entries: readonly Entry[]): void {
+  recordProposed(entries: readonly Entry[]): void {
     const last = entries.at(-1);
     if (last === undefined) return;
     let bytes = 0;
@@ -93,13 +94,13 @@ export class Backlog {
     if (!isFull) this.#fullSince = null;
     else if (this.#fullSince === null) {
       this.#fullSince = this.#clock.now();
-      this.#places.began();
+      this.#appendRate.recordNonEmpty();
     }
   }
 
   /** Records that `calls` of this node's calls were appended to the log. */
-  placed(calls: number): void {
-    this.#places.drained(calls);
+  recordAppended(calls: number): void {
+    this.#appendRate.recordDrained(calls);
   }
 
   /** True while this node's calls wait for log capacity, however briefly. The backlog rejects calls only while this is true. */
@@ -107,8 +108,11 @@ export class Backlog {
     return this.#fullSince !== null;
   }
 
-  get room(): Room {
-    return { entries: this.#most - this.#entries, bytes: this.#limits.maxUncommittedBytes - this.#bytes };
+  get capacity(): Capacity {
+    return {
+      entries: this.#maxEntries - this.#entries,
+      bytes: this.#limits.maxUncommittedBytes - this.#bytes,
+    };
   }
 
   /**
@@ -118,40 +122,42 @@ export class Backlog {
    */
   refusal(waiting: number, timeoutMs: number): Overloaded | null {
     const isBurst = this.#fullSince === null || this.#clock.now() - this.#fullSince < BURST_MS;
-    return isBurst || waiting <= this.#placedIn(timeoutMs) ? null : this.#overloaded(waiting, timeoutMs);
+    return isBurst || waiting <= this.#estimateCommitsWithin(timeoutMs)
+      ? null
+      : this.#overloadedError(waiting, timeoutMs);
   }
 
   /** Returns the error for a call that timed out waiting for log capacity, or null if no call is waiting for log capacity. */
-  late(waiting: number): Overloaded | null {
-    return this.isFull ? this.#overloaded(waiting, DEFAULT_CALL_TIMEOUT_MS) : null;
+  timeoutError(waiting: number): Overloaded | null {
+    return this.isFull ? this.#overloadedError(waiting, DEFAULT_CALL_TIMEOUT_MS) : null;
   }
 
   /** Estimates how many calls can be committed within `timeoutMs` at the recent rate; infinity if the rate is unknown. */
-  #placedIn(timeoutMs: number): number {
-    return this.#places.within(timeoutMs * SHARE_OF_DEADLINE);
+  #estimateCommitsWithin(timeoutMs: number): number {
+    return this.#appendRate.estimateDrainedWithin(timeoutMs * SHARE_OF_DEADLINE);
   }
 
-  #overloaded(waiting: number, timeoutMs: number): Overloaded {
-    const retryAfterMs = retryAfter(this.#places.wait(waiting / 2));
+  #overloadedError(waiting: number, timeoutMs: number): Overloaded {
+    const retryAfterMs = clampRetryAfterMs(this.#appendRate.estimateDrainMs(waiting / 2));
     if (this.#commit === null) {
       // A follower does not know the leader's backlog, only the rate at which its forwarded commands are accepted.
-      const taken = this.#placedIn(timeoutMs);
+      const taken = this.#estimateCommitsWithin(timeoutMs);
       const limit = Number.isFinite(taken) ? Math.floor(taken) : 0;
       const facts = { bound: 'maxUncommitted', limit, inUse: waiting, retryAfterMs };
       return new Overloaded('the queue of commands for the leader', facts);
     }
-    const byBytes = this.room.bytes <= 0;
+    const byBytes = this.capacity.bytes <= 0;
     const facts = byBytes
       ? { bound: 'maxUncommittedBytes', limit: this.#limits.maxUncommittedBytes, inUse: this.#bytes }
-      : { bound: 'maxUncommitted', limit: this.#most, inUse: this.#entries };
+      : { bound: 'maxUncommitted', limit: this.#maxEntries, inUse: this.#entries };
     return new Overloaded('the backlog of uncommitted entries', { ...facts, retryAfterMs });
   }
 
   /** The limit on uncommitted entries at the current commit rate. */
-  get #most(): number {
+  get #maxEntries(): number {
     return Math.min(
       this.#limits.maxUncommitted,
-      Math.max(MIN_BACKLOG_ENTRIES, Math.floor(this.#commits.within(MAX_COMMIT_DELAY_MS))),
+      Math.max(MIN_BACKLOG_ENTRIES, Math.floor(this.#commitRate.estimateDrainedWithin(MAX_COMMIT_DELAY_MS))),
     );
   }
 }

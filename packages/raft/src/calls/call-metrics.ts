@@ -2,15 +2,23 @@ import { SmaltiError } from '@smalti/core';
 import type { GroupContext } from '../context/context.ts';
 
 /** The metric names for one kind of call: its count by outcome, and its duration. */
-interface Names {
+interface MetricNames {
   readonly count: string;
   readonly ms: string;
   /** The labels for successful calls. */
-  readonly well: Readonly<Record<string, string>>;
+  readonly successLabels: Readonly<Record<string, string>>;
 }
 
-const COMMANDS: Names = { count: 'group.commands', ms: 'group.command_ms', well: { outcome: 'applied' } };
-const READS: Names = { count: 'group.reads', ms: 'group.read_ms', well: { outcome: 'answered' } };
+const COMMANDS: MetricNames = {
+  count: 'group.commands',
+  ms: 'group.command_ms',
+  successLabels: { outcome: 'applied' },
+};
+const READS: MetricNames = {
+  count: 'group.reads',
+  ms: 'group.read_ms',
+  successLabels: { outcome: 'answered' },
+};
 
 type Context = Pick<GroupContext, 'platform' | 'wake'>;
 
@@ -18,68 +26,68 @@ type Context = Pick<GroupContext, 'platform' | 'wake'>;
  * The metrics for one kind of call. Calls that start in the same event loop turn usually end together, so they are recorded with one
  * duration.
  */
-class Kind {
+class CallKindMetrics {
   readonly #platform: Context['platform'];
-  readonly #names: Names;
+  readonly #names: MetricNames;
   /** The start time, duration and count of the current batch of finished calls. */
-  #since = 0;
-  #ms = 0;
-  #alike = 0;
+  #batchStartedAt = 0;
+  #batchDurationMs = 0;
+  #batchCount = 0;
   /** The successful calls that have not been added to the counter yet. */
-  #ended = 0;
+  #unreportedSuccesses = 0;
 
-  constructor({ platform }: Context, names: Names) {
+  constructor({ platform }: Context, names: MetricNames) {
     this.#platform = platform;
     this.#names = names;
   }
 
   /** Records a finished call. @param since its start time. */
-  ended(since: number, error: SmaltiError | null): void {
+  recordCall(since: number, error: SmaltiError | null): void {
     if (error !== null) {
-      this.#failed(error);
+      this.#countFailure(error);
       return;
     }
-    if (since !== this.#since || this.#alike === 0) {
+    if (since !== this.#batchStartedAt || this.#batchCount === 0) {
       this.#reportRepeats();
-      this.#since = since;
-      this.#ms = this.#platform.clock.now() - since;
+      this.#batchStartedAt = since;
+      this.#batchDurationMs = this.#platform.clock.now() - since;
     }
-    this.#alike += 1;
+    this.#batchCount += 1;
   }
 
   report(): void {
     this.#reportRepeats();
-    if (this.#ended === 0) return;
-    this.#platform.meter.count(this.#names.count, this.#ended, this.#names.well);
-    this.#ended = 0;
+    if (this.#unreportedSuccesses === 0) return;
+    this.#platform.meter.count(this.#names.count, this.#unreportedSuccesses, this.#names.successLabels);
+    this.#unreportedSuccesses = 0;
   }
 
   #reportRepeats(): void {
-    if (this.#alike === 0) return;
-    this.#platform.meter.observeMany?.(this.#names.ms, this.#ms, this.#alike);
-    this.#ended += this.#alike;
-    this.#alike = 0;
+    if (this.#batchCount === 0) return;
+    this.#platform.meter.observeMany?.(this.#names.ms, this.#batchDurationMs, this.#batchCount);
+    this.#unreportedSuccesses += this.#batchCount;
+    this.#batchCount = 0;
   }
 
-  #failed(error: SmaltiError): void {
+  #countFailure(error: SmaltiError): void {
     const { meter } = this.#platform;
-    meter.count(this.#names.count, 1, { outcome: outcomeOf(error) });
+    meter.count(this.#names.count, 1, { outcome: outcomeLabel(error) });
     // A state machine's query may throw any value.
     meter.count('group.errors', 1, { code: error instanceof SmaltiError ? error.code : 'MACHINE_FAILED' });
   }
 }
 
 /** Records the metrics of a group's calls. The meter is updated once per event loop turn, so a successful call costs only an addition. */
-export class EndedCalls {
-  readonly commands: Kind;
-  readonly reads: Kind;
+export class CallMetrics {
+  readonly commands: CallKindMetrics;
+  readonly reads: CallKindMetrics;
   readonly #context: Context;
   #now: number | null = null;
 
   constructor(context: Context) {
     this.#context = context;
-    this.commands = new Kind(context, COMMANDS);
-    this.reads = new Kind(context, READS);
+    this.commands = new CallKindMetrics(context, COMMANDS);
+    this.reads = new CallKindMetrics(context, READS);
   }
 
   /** The start time for all calls in this event loop turn. */
@@ -92,7 +100,7 @@ export class EndedCalls {
   }
 
   /** Called at the end of each event loop turn. */
-  turn(): void {
+  endTurn(): void {
     this.#now = null;
   }
 
@@ -103,7 +111,7 @@ export class EndedCalls {
   }
 }
 
-function outcomeOf({ code, outcome }: SmaltiError): string {
+function outcomeLabel({ code, outcome }: SmaltiError): string {
   if (code === 'REJECTED' || code === 'COMMAND_SKIPPED') return 'rejected';
   return outcome === 'not-applied' || outcome === 'unknown' ? outcome : 'failed';
 }

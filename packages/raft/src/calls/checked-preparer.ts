@@ -2,7 +2,7 @@ import { isThenable, missingMethod, PluginMismatch, synchronous, wrongResult } f
 import type { CommandPreparer, MachineFork } from '../api/preparer.ts';
 
 /** Logs that a method has thrown, or has returned a wrong result. */
-export type ReportMistake = (method: string, error: unknown) => void;
+export type LogPluginError = (method: string, error: unknown) => void;
 
 /**
  * Returns a preparer that calls `preparer` and checks its results. After a mistake, commands cannot be prepared, so the leader appends them
@@ -12,7 +12,7 @@ export type ReportMistake = (method: string, error: unknown) => void;
  */
 export function checkedPreparer<Command>(
   preparer: CommandPreparer<Command>,
-  report: ReportMistake,
+  report: LogPluginError,
 ): CommandPreparer<Command> {
   for (const key of ['wants', 'isReady', 'fork'] as const)
     if (typeof preparer[key] !== 'function') throw missingMethod(`preparer.${key}`);
@@ -60,7 +60,7 @@ function brokenFork<Command>(error: unknown): MachineFork<Command> {
 }
 
 /** The callers handle an error from any method but `close`. */
-function checkedFork<Command>(fork: MachineFork<Command>, report: ReportMistake): MachineFork<Command> {
+function checkedFork<Command>(fork: MachineFork<Command>, report: LogPluginError): MachineFork<Command> {
   /** Set once the fork may lack the effects of an entry. */
   let mistake: PluginMismatch | null = null;
   const advance = (key: 'apply' | 'tick', call: () => unknown): void => {

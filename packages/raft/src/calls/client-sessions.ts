@@ -18,13 +18,13 @@ export const KEEP_RESULT_COMMANDS = 1_024;
 /** A request that waits until a given sequence number of a client session is applied. */
 export interface Waiter {
   /** The next waiter for the same sequence number. */
-  twin: Waiter | null;
+  nextWaiter: Waiter | null;
 }
 
 /** The requests on this node that wait for the sequence numbers of one client session. */
 export class ClientSession {
   readonly key: SessionKey;
-  /** Keyed by sequence number. Further waiters for the same number are linked through `twin`. */
+  /** Keyed by sequence number. Further waiters for the same number are linked through `nextWaiter`. */
   readonly waiting = new InFlightMap<number, Waiter>();
 
   constructor(key: SessionKey) {
@@ -32,98 +32,103 @@ export class ClientSession {
   }
 
   /** Adds a waiter. One sequence number can have several waiters if a client retries while its first request is in flight. */
-  wait(waiter: Waiter, sequence: number): void {
-    waiter.twin = this.waiting.get(sequence) ?? null;
+  addWaiter(waiter: Waiter, sequence: number): void {
+    waiter.nextWaiter = this.waiting.get(sequence) ?? null;
     this.waiting.set(sequence, waiter);
   }
 
   /** Removes and returns all waiters for a sequence number. */
-  take(sequence: number): Waiter[] {
+  takeWaiters(sequence: number): Waiter[] {
     const first = this.waiting.get(sequence);
     if (first === undefined) return [];
     this.waiting.delete(sequence);
     const taken = [first];
-    for (let next = first.twin; next !== null; next = next.twin) taken.push(next);
+    for (let next = first.nextWaiter; next !== null; next = next.nextWaiter) taken.push(next);
     return taken;
   }
 
-  leave(waiter: Waiter, sequence: number): void {
-    const left = this.take(sequence).filter((other) => other !== waiter);
-    for (const other of left.reverse()) this.wait(other, sequence);
+  removeWaiter(waiter: Waiter, sequence: number): void {
+    const left = this.takeWaiters(sequence).filter((other) => other !== waiter);
+    for (const other of left.reverse()) this.addWaiter(other, sequence);
   }
 }
 
 /** The session of a handle on this node, which assigns the sequence numbers. */
 export class OwnSession extends ClientSession {
   /** True if the session table does not have this session. No more commands are sent in the session. */
-  over = false;
+  isEnded = false;
   /** True if an installed checkpoint lacked this session. The session may have begun and expired before that checkpoint. */
-  uncertain = false;
+  mayHaveExpired = false;
   /** True if the session's handle was closed. The session ends when nothing is pending. */
   released = false;
-  readonly #opening: Index;
-  #last = 0;
-  #applied = 0;
-  readonly #kept = new Set<number>();
+  readonly #openingIndex: Index;
+  #lastSequence = 0;
+  #appliedSequence = 0;
+  readonly #retainedResults = new Set<number>();
 
   /** @param applied this node's current applied index. */
   constructor(key: SessionKey, applied: Index) {
     super(key);
-    this.#opening = applied;
+    this.#openingIndex = applied;
   }
 
   /** The last sequence number assigned, or 0. */
   get last(): number {
-    return this.#last;
+    return this.#lastSequence;
   }
 
   /** True if the session table has this session, or may have it. */
   get mayBeOpen(): boolean {
-    return this.#last > 0 && !this.over;
+    return this.#lastSequence > 0 && !this.isEnded;
   }
 
   /** True if this node has applied a command of this session. */
   get hasBegun(): boolean {
-    return this.#applied > 0;
+    return this.#appliedSequence > 0;
   }
 
   /** Assigns the next sequence number, and returns the session fields of its envelope. */
   next(): SessionPlace {
-    this.#last += 1;
-    const sequence = this.#last;
+    this.#lastSequence += 1;
+    const sequence = this.#lastSequence;
     return {
       session: this.key,
       sequence,
-      through: this.#through(),
-      opening: sequence === 1 ? this.#opening : null,
+      through: this.#acknowledgedThrough(),
+      opening: sequence === 1 ? this.#openingIndex : null,
     };
   }
 
   /** Returns the session fields for a number that was already assigned. */
-  placeOf(sequence: number): SessionPlace {
-    const opening = sequence === 1 ? this.#opening : null;
-    return { session: this.key, sequence, through: Math.min(this.#through(), sequence - 1), opening };
+  envelopeFieldsFor(sequence: number): SessionPlace {
+    const opening = sequence === 1 ? this.#openingIndex : null;
+    return {
+      session: this.key,
+      sequence,
+      through: Math.min(this.#acknowledgedThrough(), sequence - 1),
+      opening,
+    };
   }
 
   /** Records that this node has applied the command with this sequence number. */
   applied(sequence: number): void {
-    if (sequence > this.#applied) this.#applied = sequence;
+    if (sequence > this.#appliedSequence) this.#appliedSequence = sequence;
   }
 
   /** Keeps the result of a command whose caller got an unknown outcome, and may still request the result. */
-  keep(sequence: number): void {
-    this.#kept.add(sequence);
+  retainResult(sequence: number): void {
+    this.#retainedResults.add(sequence);
   }
 
   /** Allows the result to be dropped, because its outcome has been requested. */
-  asked(sequence: number): void {
-    this.#kept.delete(sequence);
+  releaseResult(sequence: number): void {
+    this.#retainedResults.delete(sequence);
   }
 
-  #through(): number {
-    let through = this.#applied;
-    for (const kept of this.#kept) {
-      if (this.#last - kept > KEEP_RESULT_COMMANDS) this.#kept.delete(kept);
+  #acknowledgedThrough(): number {
+    let through = this.#appliedSequence;
+    for (const kept of this.#retainedResults) {
+      if (this.#lastSequence - kept > KEEP_RESULT_COMMANDS) this.#retainedResults.delete(kept);
       else through = Math.min(through, kept - 1);
     }
     return through;
@@ -139,10 +144,10 @@ export class HandleSession {
   #usedAt = 0;
 
   /** Returns the session for a command sent at `now`, in milliseconds on the continuous clock. */
-  at(now: number, begin: (instead: OwnSession | null) => OwnSession): OwnSession {
+  sessionAt(now: number, begin: (instead: OwnSession | null) => OwnSession): OwnSession {
     let session = this.#current;
     const idle = session?.waiting.size === 0 && now - this.#usedAt > SESSION_IDLE_MS / 2;
-    if (session === null || session.over || idle) session = begin(session);
+    if (session === null || session.isEnded || idle) session = begin(session);
     this.#current = session;
     this.#usedAt = now;
     return session;
@@ -162,7 +167,7 @@ export class OpenSessions {
   }
 
   /** Returns the session with this key, and starts tracking it if necessary. */
-  of(key: SessionKey): ClientSession {
+  getOrCreate(key: SessionKey): ClientSession {
     const known = this.#sessions.get(key) ?? new ClientSession(key);
     this.#sessions.set(key, known);
     return known;
@@ -182,7 +187,7 @@ export class OpenSessions {
    *
    * @throws SmaltiError `OUT_OF_ORDER`.
    */
-  checkGiven(id: CommandId): void {
+  checkOutcomeRequest(id: CommandId): void {
     const own = this.#sessions.get(sessionKeyOf(id.session));
     if (own instanceof OwnSession && id.sequence > own.last) throw sequenceUnassigned(own.last, id);
   }
@@ -196,7 +201,7 @@ export class OpenSessions {
    *
    * @returns true if the session was dropped.
    */
-  sweep(session: ClientSession): boolean {
+  dropIfIdle(session: ClientSession): boolean {
     if (session.waiting.size > 0) return false;
     if (session instanceof OwnSession && !session.released) return false;
     return this.#sessions.delete(session.key);

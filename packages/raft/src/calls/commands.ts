@@ -18,8 +18,8 @@ import {
 } from '@smalti/core';
 import {
   aborted,
+  commandOvertaken,
   offline,
-  overtaken,
   sessionUnknown,
   unknownOutcome,
   unreadableOnLeader,
@@ -30,20 +30,20 @@ import type { GroupContext } from '../context/context.ts';
 import type { CommandResult, PendingCommands } from '../machine/pending-commands.ts';
 import type { Admission } from './admission.ts';
 import { type ClientSession, OpenSessions, OwnSession } from './client-sessions.ts';
-import { endOf } from './command-results.ts';
+import { toRequestEnd } from './command-results.ts';
 import { Deadlines } from './deadlines.ts';
 import type { HandleCalls } from './handle-calls.ts';
 import {
+  checkAndCountBytes,
+  commandIdOf,
   ENVELOPE_BYTES,
   encodePlainRun,
   encodeSessionRun,
-  idOf,
   outcomeOf,
   outcomeOfUnknown,
   Request,
   type RequestKind,
   type Settle,
-  sizeOf,
 } from './request.ts';
 import { SessionBarriers } from './session-barriers.ts';
 
@@ -51,7 +51,7 @@ import { SessionBarriers } from './session-barriers.ts';
 const SWEEP_THRESHOLD = 1024;
 
 /** The size of the buffers from which envelopes are allocated. */
-const ENVELOPES_BYTES = 16 * 1024;
+const ENVELOPE_BUFFER_BYTES = 16 * 1024;
 
 /**
  * A command that the leader must prepare (such as a script) may itself crash leaders. It is no longer resent once this many leaders were
@@ -60,7 +60,7 @@ const ENVELOPES_BYTES = 16 * 1024;
 const MAX_LOST_LEADERS = 2;
 
 /** Creates a caller's error from its command's outcome and id. */
-export type Explain = (outcome: Outcome, id: CommandId | null) => SmaltiError;
+export type CreateCallerError = (outcome: Outcome, id: CommandId | null) => SmaltiError;
 
 /**
  * Owns this node's pending requests from call to result; no other class modifies them. They are queued in call order, and are proposed or
@@ -79,23 +79,23 @@ export class Commands implements PendingCommands {
   readonly #admission: Admission;
   readonly #preparer: Pick<CommandPreparer<unknown>, 'wants' | 'slowCommands'> | undefined;
   /** The number of pending requests that the leader must prepare. */
-  #unprepared = 0;
+  #unpreparedCount = 0;
   /** Null if the group has no slow commands. */
   readonly #barriers: SessionBarriers | null;
-  readonly #open = new InFlightMap<number, Request>();
+  readonly #pending = new InFlightMap<number, Request>();
   #queue: Request[] = [];
   #sweepAt = SWEEP_THRESHOLD;
   readonly #sessions = new OpenSessions();
-  readonly #closing = new Map<SessionKey, Request>();
+  readonly #closeRequests = new Map<SessionKey, Request>();
   readonly #deadlines: Deadlines<Request>;
   /** The term of the last applied entry. */
   term = 0 as Term;
-  #numbers = 0;
-  readonly #envelopes = new ByteWriter(ENVELOPES_BYTES);
+  #lastRequestNumber = 0;
+  readonly #envelopes = new ByteWriter(ENVELOPE_BUFFER_BYTES);
   /** True if a command was sent in this event loop turn. */
   #isAwake = false;
   /** The default deadline for commands that are sent in this event loop turn without a timeout of their own. */
-  #usual = 0;
+  #defaultDeadline = 0;
 
   constructor(
     origin: string,
@@ -105,7 +105,7 @@ export class Commands implements PendingCommands {
   ) {
     this.#preparer = preparer;
     const release = (requests: readonly Request[]): void => {
-      this.back(requests);
+      this.requeue(requests);
       context.wake();
     };
     this.#barriers = preparer?.slowCommands === undefined ? null : new SessionBarriers(release);
@@ -115,13 +115,13 @@ export class Commands implements PendingCommands {
     const { clock } = context.platform;
     this.#deadlines = new Deadlines(
       clock,
-      () => this.#open.values(),
+      () => this.#pending.values(),
       (request) => this.#expire(request),
     );
   }
 
   get size(): number {
-    return this.#open.size;
+    return this.#pending.size;
   }
 
   /** The bytes of the pending requests. */
@@ -135,8 +135,8 @@ export class Commands implements PendingCommands {
   }
 
   /** The number of the newest request. */
-  get newest(): number {
-    return this.#numbers;
+  get newestRequestNumber(): number {
+    return this.#lastRequestNumber;
   }
 
   /** Returns true if a request up to this number is still queued. */
@@ -147,7 +147,9 @@ export class Commands implements PendingCommands {
 
   /** True if a queued command must be prepared. */
   get hasUnprepared(): boolean {
-    return this.#unprepared > 0 && this.#queue.some((each) => each.unprepared && each.state === 'queued');
+    return (
+      this.#unpreparedCount > 0 && this.#queue.some((each) => each.unprepared && each.state === 'queued')
+    );
   }
 
   // Calls
@@ -165,23 +167,24 @@ export class Commands implements PendingCommands {
   ): Request {
     const { signal, timeoutMs } = options;
     if (signal?.aborted) throw aborted(kind.type === 'fill' ? 'unknown' : 'not-applied');
-    if (kind.type === 'fill') this.#sessions.checkGiven(kind.id);
+    if (kind.type === 'fill') this.#sessions.checkOutcomeRequest(kind.id);
     const { limits } = this.#context;
     const only = commands.length === 1 && kind.type !== 'feed' ? commands[0] : undefined;
-    const bytes = sizeOf(commands, kind, limits, only !== undefined && options.large);
+    const bytes = checkAndCountBytes(commands, kind, limits, only !== undefined && options.large);
     const inMs = kind.type === 'fill' ? null : (timeoutMs ?? DEFAULT_CALL_TIMEOUT_MS);
-    this.#admission.admit(calls?.share ?? null, bytes, inMs);
+    this.#admission.admit(calls?.pending ?? null, bytes, inMs);
     const request = this.#add(commands, kind, calls, bytes, settle);
     if (only !== undefined && (only.length > limits.maxCommandBytes || this.#preparer?.wants(only))) {
       request.unprepared = true;
-      this.#unprepared += 1;
+      this.#unpreparedCount += 1;
     }
     if (this.#barriers?.holds(request) !== true) this.#enqueue(request);
     if (!this.#isAwake) this.#wake();
-    request.deadline = timeoutMs === undefined ? this.#usual : this.#deadlines.in(timeoutMs);
+    request.deadline =
+      timeoutMs === undefined ? this.#defaultDeadline : this.#deadlines.deadlineAfter(timeoutMs);
     if (signal !== undefined) {
       request.unlisten = onAbort([signal], () =>
-        this.#giveUp(request, aborted(outcomeOf(request), idOf(request))),
+        this.#giveUp(request, aborted(outcomeOf(request), commandIdOf(request))),
       );
     }
     return request;
@@ -189,12 +192,12 @@ export class Commands implements PendingCommands {
 
   #wake(): void {
     this.#isAwake = true;
-    this.#usual = this.#deadlines.in(DEFAULT_CALL_TIMEOUT_MS);
+    this.#defaultDeadline = this.#deadlines.deadlineAfter(DEFAULT_CALL_TIMEOUT_MS);
     this.#context.wake();
   }
 
   /** Called at the end of each event loop turn. */
-  turn(): void {
+  endTurn(): void {
     this.#isAwake = false;
   }
 
@@ -205,9 +208,9 @@ export class Commands implements PendingCommands {
     bytes: number,
     settle: Settle,
   ): Request {
-    this.#numbers += 1;
-    const request = new Request(this.#numbers, kind, commands, calls, bytes, settle);
-    this.#open.set(request.number, request);
+    this.#lastRequestNumber += 1;
+    const request = new Request(this.#lastRequestNumber, kind, commands, calls, bytes, settle);
+    this.#pending.set(request.number, request);
     return request;
   }
 
@@ -220,39 +223,39 @@ export class Commands implements PendingCommands {
   }
 
   /** Returns an envelope for a command whose result no caller waits for. */
-  stray(command: Uint8Array): Uint8Array {
-    this.#numbers += 1;
-    return encodePlainRun(this.origin, this.#numbers, [command])[0] as Uint8Array;
+  encodeUntracked(command: Uint8Array): Uint8Array {
+    this.#lastRequestNumber += 1;
+    return encodePlainRun(this.origin, this.#lastRequestNumber, [command])[0] as Uint8Array;
   }
 
   /** Returns a new random session key. */
-  drawKey(): SessionKey {
+  randomSessionKey(): SessionKey {
     return sessionKeyAt(this.#context.platform.random.bytes(16), 0);
   }
 
   /** Allows a local handle's session to drop a result, once its outcome has been requested. */
-  asked(id: CommandId): void {
+  releaseResult(id: CommandId): void {
     const session = this.#sessions.get(sessionKeyOf(id.session));
-    if (session instanceof OwnSession) session.asked(id.sequence);
+    if (session instanceof OwnSession) session.releaseResult(id.sequence);
   }
 
   /** Ends a closed handle's session as soon as none of its commands is pending. */
-  release({ session: { current } }: HandleCalls): void {
+  releaseSession({ session: { current } }: HandleCalls): void {
     if (current === null) return;
     current.released = true;
-    this.#sweep(current);
+    this.#dropFinishedSession(current);
   }
 
   // Proposing and forwarding
 
   /**
    * Dequeues the next requests, up to the limits but at least one, and gives each its sequence number and envelopes. The caller must pass each to
-   * {@link sent}, {@link placed} or {@link back}.
+   * {@link recordSent}, {@link recordAppended} or {@link requeue}.
    *
    * Commands sent with `feed` never share a batch with commands that must be prepared. The leader may append a batch with the latter in
    * pieces, but the index of a `feed` command is computed from the first index of its batch.
    */
-  take(maxEntries: number, maxBytes: number): readonly Request[] {
+  dequeue(maxEntries: number, maxBytes: number): readonly Request[] {
     const requests: Request[] = [];
     let entries = 0;
     let bytes = 0;
@@ -273,20 +276,20 @@ export class Commands implements PendingCommands {
     }
     this.#queue = taken === this.#queue.length ? [] : this.#queue.slice(taken);
     for (const request of requests) {
-      if (request.envelopes.length === 0) request.envelopes = this.#number(request);
-      request.span = request.envelopes.length;
+      if (request.envelopes.length === 0) request.envelopes = this.#assignSequence(request);
+      request.entryCount = request.envelopes.length;
     }
     return requests;
   }
 
-  back(requests: readonly Request[]): void {
+  requeue(requests: readonly Request[]): void {
     if (requests.length === 0) return;
     for (const request of requests) if (request.state !== 'done') request.state = 'queued';
     this.#queue = [...requests, ...this.#queue].sort((a, b) => a.number - b.number);
   }
 
   /** Marks requests as sent to the leader of `term`. */
-  sent(requests: readonly Request[], term: Term): void {
+  recordSent(requests: readonly Request[], term: Term): void {
     for (const request of requests) {
       request.state = 'sent';
       request.term = term;
@@ -294,10 +297,10 @@ export class Commands implements PendingCommands {
   }
 
   /** Marks requests as appended to the leader's log, starting at `first`. @returns the index after their last entry. */
-  placed(requests: readonly Request[], first: Index, term: Term): Index {
+  recordAppended(requests: readonly Request[], first: Index, term: Term): Index {
     let index = first;
     for (const request of requests) {
-      const next = (index + request.span) as Index;
+      const next = (index + request.entryCount) as Index;
       if (request.state !== 'done') {
         request.term = term;
         request.state = 'placed';
@@ -317,24 +320,24 @@ export class Commands implements PendingCommands {
   refuse(request: Request, error: SmaltiError): void {
     request.envelopes = [];
     this.#giveUp(request, error);
-    request.span = request.envelopes.length;
+    request.entryCount = request.envelopes.length;
   }
 
   /** Fails a requeued request that the leader cannot decode. Returns false if the request has ended, or has become a fill. */
   rejectedByLeader(request: Request, reason: string): boolean {
     if (request.state === 'done' || request.commands.length === 0) return false;
     const outcome = /* mark: refused-outcome */ outcomeOf(request);
-    this.#giveUp(request, unreadableOnLeader(reason, outcome, idOf(request)));
+    this.#giveUp(request, unreadableOnLeader(reason, outcome, commandIdOf(request)));
     return true;
   }
 
   /** Requeues, in order, the requests that were sent to a lost leader. Commands sent with `feed` are not resent. */
-  recall(): void {
+  requeueAfterLeaderLoss(): void {
     const lost: Request[] = [];
     const suspects: Request[] = [];
-    for (const request of this.#open.values()) {
+    for (const request of this.#pending.values()) {
       if (request.kind.type === 'feed' || request.state === 'queued') continue;
-      request.copies = true;
+      request.mayHaveCopyInFlight = true;
       lost.push(request);
       // A reconnect or a checkpoint install also requeues requests, so count at most one lost leader per term.
       // A request that the leader has accepted counts too, because it may be a slow command that has yet to run.
@@ -342,23 +345,23 @@ export class Commands implements PendingCommands {
       request.lostTerm = request.term;
       if (++request.lostLeaders === /* mark: lost-leaders-limit */ MAX_LOST_LEADERS) suspects.push(request);
     }
-    this.back(lost);
+    this.requeue(lost);
     // These commands may have crashed leaders, so each is replaced with a no-op (a fill). The caller keeps waiting. If an earlier copy
     // of the command was logged, the caller gets that copy's result. Otherwise the no-op is applied, which shows that no copy was
     // logged.
     for (const request of suspects)
-      if (!this.#replaceWithFill(request)) this.fail(request, unknownOutcome(idOf(request), null));
+      if (!this.#replaceWithFill(request)) this.fail(request, unknownOutcome(commandIdOf(request), null));
   }
 
   /** Assigns a request's sequence number when it is first dequeued. @returns the payloads of its entries. */
-  #number(request: Request): readonly Uint8Array[] {
+  #assignSequence(request: Request): readonly Uint8Array[] {
     const { kind, commands, calls } = request;
     if (kind.type === 'feed') return encodePlainRun(this.origin, request.number, commands);
     if (kind.type === 'close') return [encodeEnvelope(kind)];
     if (kind.type === 'given' || kind.type === 'fill') {
       const { session: name, sequence } = kind.id;
-      const session = this.#sessions.of(sessionKeyOf(name));
-      this.#wait(request, session, sequence);
+      const session = this.#sessions.getOrCreate(sessionKeyOf(name));
+      this.#awaitSequence(request, session, sequence);
       const place = { session: session.key, sequence };
       if (kind.type === 'fill')
         return [encodeEnvelope({ type: 'fill', ...place, through: 0, opening: kind.opening })];
@@ -366,27 +369,27 @@ export class Commands implements PendingCommands {
     }
     invariant(calls !== null, 'a handle gives its commands their numbers');
     const { clock } = this.#context.platform;
-    const own = calls.session.at((clock.continuous ?? clock).now(), this.#begin);
+    const own = calls.session.sessionAt((clock.continuous ?? clock).now(), this.#beginSession);
     const place = own.next();
-    this.#wait(request, own, place.sequence);
+    this.#awaitSequence(request, own, place.sequence);
     return encodeSessionRun(place, commands, this.#envelopes);
   }
 
   /** Starts a new session for a handle, replacing `instead`. */
-  readonly #begin = (instead: OwnSession | null): OwnSession =>
-    this.#sessions.begin(this.drawKey(), this.#context.applied().index, instead);
+  readonly #beginSession = (instead: OwnSession | null): OwnSession =>
+    this.#sessions.begin(this.randomSessionKey(), this.#context.applied().index, instead);
 
-  #wait(request: Request, session: ClientSession, sequence: number): void {
+  #awaitSequence(request: Request, session: ClientSession, sequence: number): void {
     request.session = session;
     request.sequence = sequence;
-    session.wait(request, sequence);
+    session.addWaiter(request, sequence);
   }
 
   // Notifications from the applier
 
   /** Returns the pending `feed` request with this number. */
-  fed(number: number): Request | undefined {
-    return this.#open.get(number);
+  findFeedRequest(number: number): Request | undefined {
+    return this.#pending.get(number);
   }
 
   /** Returns the request that waits for this sequence number of a session. */
@@ -395,13 +398,13 @@ export class Commands implements PendingCommands {
   }
 
   /** Settles a `feed` request that this node applied before the leader's reply arrived. `at` is the request's last entry. */
-  appliedFed(request: Request, at: Cursor): void {
-    const first = (at.index - request.span + 1) as Index;
+  onFeedApplied(request: Request, at: Cursor): void {
+    const first = (at.index - request.entryCount + 1) as Index;
     this.#finish(request, null, { results: [], first, last: at.index, term: at.term });
   }
 
   /** Settles the requests for a sequence number, when this node applies an entry with that number. */
-  settled(key: SessionKey, sequence: number, result: CommandResult): void {
+  settleSequence(key: SessionKey, sequence: number, result: CommandResult): void {
     const session = this.#sessions.get(key);
     if (session === undefined) return;
     // A command from one of this node's handles is out of order only while its predecessors are being resent. It will be resent after
@@ -409,10 +412,10 @@ export class Commands implements PendingCommands {
     if (result.type === 'out-of-order' && session instanceof OwnSession) return;
     if (session instanceof OwnSession) session.applied(sequence);
     for (const request of this.#takeWaiting(session, sequence)) {
-      const { error, settlement } = endOf(request, result);
+      const { error, settlement } = toRequestEnd(request, result);
       this.#finish(request, error, settlement);
     }
-    this.#sweep(session);
+    this.#dropFinishedSession(session);
   }
 
   /**
@@ -420,36 +423,36 @@ export class Commands implements PendingCommands {
    * begin, none of its pending commands was or will be applied. If the session has not begun yet, the handle's commands keep waiting.
    * Only requests from other callers fail, because they came too early.
    */
-  unknown({ session: key, sequence, opening }: SessionPlace): void {
+  onUnknownSession({ session: key, sequence, opening }: SessionPlace): void {
     const session = this.#sessions.get(key);
     if (session === undefined) return;
     const own = session instanceof OwnSession ? session : null;
     if (own !== null && (own.hasBegun || opening !== null)) {
-      this.#over(own);
+      this.#endOwnSession(own);
       return;
     }
     const asking = this.#takeWaiting(session, sequence);
-    for (const request of asking) if (request.kind.type === 'session') session.wait(request, sequence);
+    for (const request of asking) if (request.kind.type === 'session') session.addWaiter(request, sequence);
     this.#endUnknown(asking.filter(({ kind }) => kind.type !== 'session'));
-    this.#sweep(session);
+    this.#dropFinishedSession(session);
   }
 
   /** Removes and returns the waiters for a sequence number, which are always requests. */
   #takeWaiting(session: ClientSession, sequence: number): readonly Request[] {
-    return session.take(sequence) as Request[];
+    return session.takeWaiters(sequence) as Request[];
   }
 
   #endUnknown(requests: readonly Request[]): void {
     for (const request of requests) {
-      this.#finish(request, sessionUnknown(outcomeOfUnknown(request), idOf(request)), null);
+      this.#finish(request, sessionUnknown(outcomeOfUnknown(request), commandIdOf(request)), null);
     }
   }
 
   /** Settles the request that closed a session. */
-  closed(key: SessionKey): void {
-    const request = this.#closing.get(key);
+  onSessionClosed(key: SessionKey): void {
+    const request = this.#closeRequests.get(key);
     if (request === undefined) return;
-    this.#closing.delete(key);
+    this.#closeRequests.delete(key);
     this.#finish(request, null, null);
   }
 
@@ -459,55 +462,55 @@ export class Commands implements PendingCommands {
    *
    * @param resultOf returns a sequence number's result: null if the number is unused, and undefined if the session is unknown.
    */
-  skipped(
+  onCheckpointInstalled(
     at: Cursor,
     resultOf: (key: SessionKey, sequence: number) => CommandResult | null | undefined,
   ): void {
     this.term = at.term;
-    for (const request of [...this.#open.values()]) {
+    for (const request of [...this.#pending.values()]) {
       const { kind, session, sequence } = request;
       if (request.state === 'done') continue;
       if (kind.type === 'feed') {
         if (request.state !== 'queued') this.fail(request, unknownOutcome(null, null));
       } else if (kind.type === 'close') {
-        if (resultOf(kind.session, 0) === undefined) this.closed(kind.session);
+        if (resultOf(kind.session, 0) === undefined) this.onSessionClosed(kind.session);
       } else if (session !== null) {
         const result = resultOf(session.key, sequence);
-        if (result === undefined) this.#forgotten(session);
+        if (result === undefined) this.#onSessionMissing(session);
         else if (result !== null) {
-          request.calls?.overtake(request.readsBefore);
-          this.settled(session.key, sequence, result);
+          request.calls?.failOvertakenReads(request.readsBefore);
+          this.settleSequence(session.key, sequence, result);
         }
       }
     }
   }
 
   /** Handles a session that an installed checkpoint lacks. The session either never began, or has expired. */
-  #forgotten(session: ClientSession): void {
+  #onSessionMissing(session: ClientSession): void {
     if (!(session instanceof OwnSession)) return;
-    session.uncertain = true;
-    if (session.hasBegun) this.#over(session);
+    session.mayHaveExpired = true;
+    if (session.hasBegun) this.#endOwnSession(session);
   }
 
-  #over(own: OwnSession): void {
-    own.over = true;
+  #endOwnSession(own: OwnSession): void {
+    own.isEnded = true;
     for (const number of [...own.waiting.keys()]) this.#endUnknown(this.#takeWaiting(own, number));
     this.#sessions.delete(own.key);
   }
 
   /** Called when the first entry of a term is applied. `feed` commands from earlier terms that are still pending will never be applied. */
-  passed(at: Cursor): void {
+  onTermApplied(at: Cursor): void {
     this.term = at.term;
-    for (const request of [...this.#open.values()]) {
+    for (const request of [...this.#pending.values()]) {
       const gone = request.kind.type === 'feed' && request.state !== 'queued' && request.term < at.term;
-      if (gone) this.fail(request, overtaken(request.term, at));
+      if (gone) this.fail(request, commandOvertaken(request.term, at));
     }
   }
 
   /** Fails a `feedMany` request whose run of entries was interrupted in the log, and so has no effect. */
-  interrupted(number: number, at: Cursor): void {
-    const request = this.#open.get(number);
-    if (request !== undefined) this.fail(request, overtaken(request.term, at));
+  onRunInterrupted(number: number, at: Cursor): void {
+    const request = this.#pending.get(number);
+    if (request !== undefined) this.fail(request, commandOvertaken(request.term, at));
   }
 
   // Ending requests
@@ -516,19 +519,21 @@ export class Commands implements PendingCommands {
   fail(request: Request, error: SmaltiError): void {
     const { session, sequence } = request;
     if (session !== null && request.state !== 'done') {
-      session.leave(request, sequence);
-      this.#sweep(session);
+      session.removeWaiter(request, sequence);
+      this.#dropFinishedSession(session);
     }
     this.#finish(request, error, null);
   }
 
-  failAll(explain: Explain): void {
-    for (const each of [...this.#open.values()]) this.fail(each, explain(outcomeOf(each), idOf(each)));
+  failAll(explain: CreateCallerError): void {
+    for (const each of [...this.#pending.values()])
+      this.fail(each, explain(outcomeOf(each), commandIdOf(each)));
   }
 
   /** Fails all callers, but still consumes the sequence numbers of their commands, so that later commands can follow. */
-  giveUpAll(explain: Explain): void {
-    for (const each of [...this.#open.values()]) this.#giveUp(each, explain(outcomeOf(each), idOf(each)));
+  giveUpAll(explain: CreateCallerError): void {
+    for (const each of [...this.#pending.values()])
+      this.#giveUp(each, explain(outcomeOf(each), commandIdOf(each)));
   }
 
   close(): void {
@@ -539,8 +544,8 @@ export class Commands implements PendingCommands {
     const isCertain = outcomeOf(request) === 'not-applied';
     const offlineReason = this.#context.offlineReason();
     const why = isCertain
-      ? (this.#admission.overload() ?? offline(offlineReason))
-      : unknownOutcome(idOf(request), offlineReason);
+      ? (this.#admission.backlogError() ?? offline(offlineReason))
+      : unknownOutcome(commandIdOf(request), offlineReason);
     this.#giveUp(request, why);
   }
 
@@ -551,7 +556,7 @@ export class Commands implements PendingCommands {
       this.fail(request, error);
       return;
     }
-    if (error.outcome === 'unknown') (session as OwnSession).keep(sequence);
+    if (error.outcome === 'unknown') (session as OwnSession).retainResult(sequence);
     this.#settleRequest(request, error, null);
   }
 
@@ -563,36 +568,36 @@ export class Commands implements PendingCommands {
     const { session, sequence } = request;
     if (request.kind.type !== 'session' || !(session instanceof OwnSession) || request.state === 'done')
       return false;
-    request.envelopes = [encodeEnvelope({ type: 'fill', ...session.placeOf(sequence) })];
+    request.envelopes = [encodeEnvelope({ type: 'fill', ...session.envelopeFieldsFor(sequence) })];
     request.commands = [];
-    this.#admission.shrink(request.calls?.share ?? null, request.bytes - ENVELOPE_BYTES);
+    this.#admission.releaseBytes(request.calls?.pending ?? null, request.bytes - ENVELOPE_BYTES);
     request.bytes = ENVELOPE_BYTES;
     return true;
   }
 
   /** Drops a finished session, and sends a close request if the group may still have the session open. */
-  #sweep(session: ClientSession): void {
-    if (!this.#sessions.sweep(session) || !(session instanceof OwnSession) || !session.mayBeOpen) return;
+  #dropFinishedSession(session: ClientSession): void {
+    if (!this.#sessions.dropIfIdle(session) || !(session instanceof OwnSession) || !session.mayBeOpen) return;
     this.closeSession(session.key);
   }
 
   /** Sends the request that removes a session from the table. */
   closeSession(key: SessionKey): void {
-    if (this.#closing.has(key)) return;
-    this.#admission.take(0);
+    if (this.#closeRequests.has(key)) return;
+    this.#admission.acquire(0);
     const request = this.#add([], { type: 'close', session: key }, null, 0, () => {});
     this.#enqueue(request);
-    this.#closing.set(key, request);
+    this.#closeRequests.set(key, request);
     this.#context.wake();
   }
 
   #finish(request: Request, error: SmaltiError | null, settlement: Parameters<Settle>[1]): void {
     if (request.state === 'done') return;
     request.state = 'done';
-    this.#open.delete(request.number);
-    if (request.unprepared) this.#unprepared -= 1;
+    this.#pending.delete(request.number);
+    if (request.unprepared) this.#unpreparedCount -= 1;
     this.#barriers?.settled(request);
-    this.#admission.give(request.calls?.share ?? null, request.bytes);
+    this.#admission.release(request.calls?.pending ?? null, request.bytes);
     this.#settleRequest(request, error, settlement);
   }
 
@@ -604,7 +609,7 @@ export class Commands implements PendingCommands {
     try {
       request.settle(error, settlement);
     } finally {
-      request.calls?.settle(request.place);
+      request.calls?.settle(request.writeNumber);
     }
   }
 }

@@ -1,10 +1,10 @@
 import type { Clock, Timer } from '@smalti/core';
 
 /** The granularity of deadlines, in milliseconds. They are rounded up. */
-const GRAIN_MS = 25;
+const GRANULARITY_MS = 25;
 
 /** An item with a deadline, in monotonic milliseconds. */
-export interface Due {
+export interface HasDeadline {
   readonly deadline: number;
 }
 
@@ -12,25 +12,25 @@ export interface Due {
  * Expires items with a single timer. Almost all items finish in time, so nothing is stored per item: when the earliest deadline passes,
  * all open items are scanned.
  */
-export class Deadlines<T extends Due> {
+export class Deadlines<T extends HasDeadline> {
   readonly #clock: Clock;
-  readonly #open: () => Iterable<T>;
+  readonly #pendingItems: () => Iterable<T>;
   readonly #expire: (item: T) => void;
   #timer: Timer | null = null;
   /** The time of the next scan, which is no later than any deadline. */
-  #next = Number.POSITIVE_INFINITY;
+  #nextScanAt = Number.POSITIVE_INFINITY;
 
   /** @param open returns the items that have not finished. */
   constructor(clock: Clock, open: () => Iterable<T>, expire: (item: T) => void) {
     this.#clock = clock;
-    this.#open = open;
+    this.#pendingItems = open;
     this.#expire = expire;
   }
 
   /** Returns the deadline for a new item, and ensures that the timer covers it. */
-  in(delayMs: number): number {
-    const deadline = Math.ceil((this.#clock.now() + delayMs) / GRAIN_MS) * GRAIN_MS;
-    if (deadline < this.#next) this.#arm(deadline);
+  deadlineAfter(delayMs: number): number {
+    const deadline = Math.ceil((this.#clock.now() + delayMs) / GRANULARITY_MS) * GRANULARITY_MS;
+    if (deadline < this.#nextScanAt) this.#armTimer(deadline);
     return deadline;
   }
 
@@ -39,23 +39,23 @@ export class Deadlines<T extends Due> {
     this.#timer = null;
   }
 
-  #arm(at: number): void {
+  #armTimer(at: number): void {
     this.#timer?.cancel();
-    this.#next = at;
+    this.#nextScanAt = at;
     this.#timer = this.#clock.setTimer(Math.max(0, at - this.#clock.now()), () => this.#expireDue());
   }
 
   #expireDue(): void {
     this.#timer = null;
-    this.#next = Number.POSITIVE_INFINITY;
+    this.#nextScanAt = Number.POSITIVE_INFINITY;
     const now = this.#clock.now();
     const due: T[] = [];
     let next = Number.POSITIVE_INFINITY;
-    for (const item of this.#open()) {
+    for (const item of this.#pendingItems()) {
       if (item.deadline <= now) due.push(item);
       else if (item.deadline < next) next = item.deadline;
     }
-    if (next < Number.POSITIVE_INFINITY) this.#arm(next);
+    if (next < Number.POSITIVE_INFINITY) this.#armTimer(next);
     for (const item of due) this.#expire(item);
   }
 }

@@ -8,8 +8,8 @@ export class DrainRate {
   readonly #clock: Clock;
   readonly #windowMs: number;
   #window = 0;
-  #now = 0;
-  #before = 0;
+  #currentAmount = 0;
+  #previousAmount = 0;
   #drainedAt: number;
 
   constructor(clock: Clock, windowMs = WINDOW_MS) {
@@ -19,22 +19,22 @@ export class DrainRate {
   }
 
   /** Records that `amount` has left the queue. */
-  drained(amount: number): void {
+  recordDrained(amount: number): void {
     this.#drainedAt = this.#clock.now();
-    this.#roll(this.#drainedAt);
-    this.#now += amount;
+    this.#advanceWindow(this.#drainedAt);
+    this.#currentAmount += amount;
   }
 
   /** Records that an empty queue received an item. The idle time before that does not count as a stall. */
-  began(): void {
+  recordNonEmpty(): void {
     this.#drainedAt = this.#clock.now();
   }
 
   /**
    * Estimates the milliseconds until `amount` has drained at the recent rate. During a stall, the estimate is the stall's duration so far.
    */
-  wait(amount: number): number {
-    const drained = this.#lately();
+  estimateDrainMs(amount: number): number {
+    const drained = this.#recentAmount();
     return drained > 0 ? (amount * this.#windowMs) / drained : this.#clock.now() - this.#drainedAt;
   }
 
@@ -42,26 +42,26 @@ export class DrainRate {
    * Estimates how much drains within `ms` at the recent rate. During a stall, it returns infinity until the stall has lasted for `ms`,
    * and 0 after that.
    */
-  within(ms: number): number {
-    const drained = this.#lately();
+  estimateDrainedWithin(ms: number): number {
+    const drained = this.#recentAmount();
     if (drained > 0) return (drained * ms) / this.#windowMs;
     return this.#clock.now() - this.#drainedAt < ms ? Number.POSITIVE_INFINITY : 0;
   }
 
   /** Returns the amount that drained within the last `windowMs`. */
-  #lately(): number {
+  #recentAmount(): number {
     const time = this.#clock.now();
-    this.#roll(time);
+    this.#advanceWindow(time);
     const into = time - this.#window * this.#windowMs;
     // Add the share of the previous window that lies within the last `windowMs`.
-    return this.#now + (this.#before * Math.max(0, this.#windowMs - into)) / this.#windowMs;
+    return this.#currentAmount + (this.#previousAmount * Math.max(0, this.#windowMs - into)) / this.#windowMs;
   }
 
-  #roll(time: number): void {
+  #advanceWindow(time: number): void {
     const window = Math.floor(time / this.#windowMs);
     if (window === this.#window) return;
-    this.#before = window === this.#window + 1 ? this.#now : 0;
-    this.#now = 0;
+    this.#previousAmount = window === this.#window + 1 ? this.#currentAmount : 0;
+    this.#currentAmount = 0;
     this.#window = window;
   }
 }

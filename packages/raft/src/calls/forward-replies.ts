@@ -18,9 +18,9 @@ interface Reply extends RefusalCause {
 }
 
 /** The replies that have not been sent to a follower yet. */
-interface Debt {
+interface UnsentReplies {
   /** The reply to the last accepted batch of forwarded commands. It implies that earlier batches were accepted too. */
-  placed: Reply | null;
+  accepted: Reply | null;
   /** The refusals, in the order of their batches. None can stand for the later ones, because the follower may have forgotten its batch. */
   readonly refused: Reply[];
 }
@@ -34,7 +34,7 @@ type Send = (to: MemberKey, body: GroupMessage) => boolean;
  */
 export class ForwardReplies {
   readonly #send: Send;
-  readonly #debts = new Map<MemberKey, Debt>();
+  readonly #unsent = new Map<MemberKey, UnsentReplies>();
 
   constructor(send: Send) {
     this.#send = send;
@@ -44,39 +44,39 @@ export class ForwardReplies {
    * Returns true if a refusal has not been sent to this follower yet. Until the refusal is sent, the leader must not accept more
    * commands from that follower.
    */
-  owesRefusal(to: MemberKey): boolean {
-    return (this.#debts.get(to)?.refused.length ?? 0) > 0;
+  hasUnsentRefusal(to: MemberKey): boolean {
+    return (this.#unsent.get(to)?.refused.length ?? 0) > 0;
   }
 
-  give(to: MemberKey, reply: Reply): void {
-    const owed = this.#debts.get(to);
+  sendOrQueue(to: MemberKey, reply: Reply): void {
+    const owed = this.#unsent.get(to);
     if (owed === undefined && this.#sendReply(to, reply)) return;
-    const debt: Debt = owed ?? { placed: null, refused: [] };
-    if (reply.first > 0) debt.placed = reply;
+    const debt: UnsentReplies = owed ?? { accepted: null, refused: [] };
+    if (reply.first > 0) debt.accepted = reply;
     else debt.refused.splice(debt.refused.findLastIndex(({ id }) => id < reply.id) + 1, 0, reply);
-    this.#debts.set(to, debt);
-    this.#pay(to, debt);
+    this.#unsent.set(to, debt);
+    this.#sendUnsent(to, debt);
   }
 
   /** Retries the unsent replies. Called at the end of each event loop turn. */
-  pay(): void {
-    for (const [to, debt] of this.#debts) this.#pay(to, debt);
+  retryUnsent(): void {
+    for (const [to, debt] of this.#unsent) this.#sendUnsent(to, debt);
   }
 
   /** Drops the unsent replies to a follower that no longer waits for them. */
   forget(to: MemberKey): void {
-    this.#debts.delete(to);
+    this.#unsent.delete(to);
   }
 
   forgetAll(): void {
-    this.#debts.clear();
+    this.#unsent.clear();
   }
 
-  #pay(to: MemberKey, debt: Debt): void {
-    if (debt.placed !== null && !this.#sendReply(to, debt.placed)) return;
-    debt.placed = null;
+  #sendUnsent(to: MemberKey, debt: UnsentReplies): void {
+    if (debt.accepted !== null && !this.#sendReply(to, debt.accepted)) return;
+    debt.accepted = null;
     const unsent = debt.refused.findIndex((reply) => !this.#sendReply(to, reply));
-    if (unsent === -1) this.#debts.delete(to);
+    if (unsent === -1) this.#unsent.delete(to);
     else debt.refused.splice(0, unsent);
   }
 

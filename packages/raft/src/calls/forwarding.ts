@@ -8,7 +8,7 @@ import type { RefusalCause } from './forward-replies.ts';
 import type { Request } from './request.ts';
 
 /** Requests that were forwarded together. */
-interface Forward {
+interface ForwardedBatch {
   readonly to: MemberKey;
   readonly term: Term;
   readonly requests: readonly Request[];
@@ -18,7 +18,7 @@ interface Forward {
  * A short command takes more space in a message than its counted size. The counted size is at least this share of that space, so batches
  * are limited to this share of a message.
  */
-const COUNTED_SHARE = 0.4;
+const MIN_COUNTED_SIZE_SHARE = 0.4;
 
 /**
  * Slow start. After a refusal, forwarded batches are limited to this size and only one is in flight, because a retry may be refused
@@ -34,29 +34,32 @@ const SLOW_START = Object.freeze({ entries: 256, bytes: 64 * 1024, forwards: 64 
 export class Forwarding {
   readonly #context: Pick<GroupContext, 'consensus' | 'send'>;
   readonly #commands: Commands;
-  readonly #backlog: Pick<Backlog, 'setFull' | 'placed'>;
-  readonly #retry: Pick<Retry, 'later'>;
+  readonly #backlog: Pick<Backlog, 'setFull' | 'recordAppended'>;
+  readonly #retry: Pick<Retry, 'schedule'>;
   readonly #maxBytes: number;
-  readonly #sent = new Map<number, Forward>();
-  #forwards = 0;
+  readonly #sent = new Map<number, ForwardedBatch>();
+  #lastBatchId = 0;
   /** The batch number that was skipped after the last refusal. */
-  #skipped = 0;
+  #skippedBatchId = 0;
   /** True after a refusal. Nothing is sent until {@link release}. */
-  #held = false;
+  #isPaused = false;
   /** The maximum number of forwarded batches in flight. */
-  #atOnce = Number.POSITIVE_INFINITY;
+  #maxInFlight = Number.POSITIVE_INFINITY;
 
   constructor(
     context: Pick<GroupContext, 'consensus' | 'send' | 'limits'>,
     commands: Commands,
-    backlog: Pick<Backlog, 'setFull' | 'placed'>,
-    retry: Pick<Retry, 'later'>,
+    backlog: Pick<Backlog, 'setFull' | 'recordAppended'>,
+    retry: Pick<Retry, 'schedule'>,
   ) {
     this.#context = context;
     this.#commands = commands;
     this.#backlog = backlog;
     this.#retry = retry;
-    this.#maxBytes = Math.min(MAX_BATCH_BYTES, Math.floor(context.limits.carriedBytes * COUNTED_SHARE));
+    this.#maxBytes = Math.min(
+      MAX_BATCH_BYTES,
+      Math.floor(context.limits.carriedBytes * MIN_COUNTED_SIZE_SHARE),
+    );
   }
 
   /** The number of unanswered forwarded batches, for tests of the limit. */
@@ -65,77 +68,78 @@ export class Forwarding {
   }
 
   /** Called at the end of each event loop turn. */
-  turn(): void {
+  endTurn(): void {
     const { leads, leader, term } = this.#context.consensus;
     if (leads) return;
     // Without a leader, commands are not waiting for log capacity, so the backlog no longer counts as full.
     if (leader === null) this.#backlog.setFull(false);
-    if (leader === null || this.#held) return;
-    while (this.#sent.size < this.#atOnce) {
-      const requests = Number.isFinite(this.#atOnce)
-        ? this.#commands.take(SLOW_START.entries, Math.min(SLOW_START.bytes, this.#maxBytes))
-        : this.#commands.take(MAX_BATCH_ENTRIES, this.#maxBytes);
+    if (leader === null || this.#isPaused) return;
+    while (this.#sent.size < this.#maxInFlight) {
+      const requests = Number.isFinite(this.#maxInFlight)
+        ? this.#commands.dequeue(SLOW_START.entries, Math.min(SLOW_START.bytes, this.#maxBytes))
+        : this.#commands.dequeue(MAX_BATCH_ENTRIES, this.#maxBytes);
       if (requests.length === 0) {
         // The backlog is no longer full if the refused commands have since been accepted or abandoned, or if slow start has ended.
-        if (this.#sent.size === 0 || !Number.isFinite(this.#atOnce)) this.#backlog.setFull(false);
+        if (this.#sent.size === 0 || !Number.isFinite(this.#maxInFlight)) this.#backlog.setFull(false);
         return;
       }
-      const id = this.#forwards + 1;
+      const id = this.#lastBatchId + 1;
       const envelopes = requests.flatMap((request) => request.envelopes);
       if (!this.#context.send(leader, { type: 'forward', term, id, envelopes })) {
-        this.#commands.back(requests);
+        this.#commands.requeue(requests);
         return;
       }
-      this.#forwards = id;
-      this.#commands.sent(requests, term);
+      this.#lastBatchId = id;
+      this.#commands.recordSent(requests, term);
       this.#sent.set(id, { to: leader, term, requests });
     }
   }
 
   /** Handles the leader's reply. `first` is the index of the first command, or 0 for a refusal. */
-  answered(from: MemberKey, term: Term, id: number, first: Index, cause: RefusalCause = {}): void {
+  handleReply(from: MemberKey, term: Term, id: number, first: Index, cause: RefusalCause = {}): void {
     const forward = this.#sent.get(id);
     if (forward === undefined || forward.to !== from || forward.term !== term) return;
     if (first === 0) {
       if (cause.full) this.#backlog.setFull(true);
-      this.#refused(id);
+      this.#requeueRefused(id);
       this.#dropRejected(forward, cause);
       return;
     }
     // Nothing is resent while a batch from before the refusal is unanswered. The leader may yet refuse that batch, and accept the new one.
-    if (id > this.#skipped)
-      this.#atOnce = 2 * this.#atOnce < SLOW_START.forwards ? 2 * this.#atOnce : Number.POSITIVE_INFINITY;
+    if (id > this.#skippedBatchId)
+      this.#maxInFlight =
+        2 * this.#maxInFlight < SLOW_START.forwards ? 2 * this.#maxInFlight : Number.POSITIVE_INFINITY;
     // Replies may be coalesced, so accepting this batch implies that the earlier batches were accepted too.
     for (const [earlier, { requests }] of this.#sent) {
       if (earlier > id) continue;
       this.#sent.delete(earlier);
-      this.#backlog.placed(requests.length);
+      this.#backlog.recordAppended(requests.length);
     }
-    this.#commands.placed(forward.requests, first, term);
+    this.#commands.recordAppended(forward.requests, first, term);
   }
 
   /** Requeues a refused batch and all later ones. None of their commands can be in the log. */
-  #refused(id: number): void {
+  #requeueRefused(id: number): void {
     const back: Request[] = [];
     for (const [later, { requests }] of this.#sent) {
       if (later < id) continue;
       this.#sent.delete(later);
       back.push(...requests.filter(({ state }) => state === 'sent'));
     }
-    this.#commands.back(back);
-    this.#forwards += 1;
-    this.#skipped = this.#forwards;
-    this.#held = true;
-    this.#atOnce = 1;
-    this.#retry.later();
+    this.#commands.requeue(back);
+    this.#lastBatchId += 1;
+    this.#skippedBatchId = this.#lastBatchId;
+    this.#isPaused = true;
+    this.#maxInFlight = 1;
+    this.#retry.schedule();
   }
 
   /** Fails the request that the leader will never accept, so that the others can be resent at once. */
-  #dropRejected({ requests }: Forward, { rejected, reason = '' }: RefusalCause): void {
+  #dropRejected({ requests }: ForwardedBatch, { rejected, reason = '' }: RefusalCause): void {
     if (rejected === undefined) return;
     let end = 0;
     for (const request of requests) {
-      end += request.span;
+      end += request.entryCount;
       if (end < rejected) continue;
       if (this.#commands.rejectedByLeader(request, reason)) this.release();
       return;
@@ -145,14 +149,14 @@ export class Forwarding {
   /** Requeues session commands for the next leader, since the previous one may or may not have received them. */
   leaderLost(): void {
     this.#sent.clear();
-    this.#commands.recall();
+    this.#commands.requeueAfterLeaderLoss();
     this.#backlog.setFull(false);
-    this.#held = false;
-    this.#atOnce = Number.POSITIVE_INFINITY;
+    this.#isPaused = false;
+    this.#maxInFlight = Number.POSITIVE_INFINITY;
   }
 
   /** Allows refused commands to be resent, after a delay or a change of state. */
   release(): void {
-    this.#held = false;
+    this.#isPaused = false;
   }
 }

@@ -33,66 +33,72 @@ export interface Amount {
 export class HandleCalls {
   readonly session = new HandleSession();
   /** The handle's pending calls, as counted by `Admission`. */
-  readonly share: Amount = { calls: 0, bytes: 0 };
+  readonly pending: Amount = { calls: 0, bytes: 0 };
   #writes = 0;
-  /** All writes up to this number have settled, as have those in `#settledLater`. */
-  #settled = 0;
-  readonly #settledLater = new Set<number>();
+  /** All writes up to this number have settled, as have those in `#settledOutOfOrder`. */
+  #settledThrough = 0;
+  readonly #settledOutOfOrder = new Set<number>();
   #reads: OrderedRead[] = [];
   #head = 0;
   /** The number of strong reads so far. */
-  readsAsked = 0;
+  readCount = 0;
   /** Callbacks that wait until no command is pending. */
-  #idle: (() => void)[] = [];
+  #idleCallbacks: (() => void)[] = [];
 
   /** True while any command is pending. */
   get isWriting(): boolean {
-    return this.#settled < this.#writes;
+    return this.#settledThrough < this.#writes;
   }
 
   /** Registers a command. @returns its number, from 1. */
-  write(): number {
+  registerWrite(): number {
     this.#writes += 1;
     return this.#writes;
   }
 
   /** Records that a command has settled, successfully or not. */
   settle(number: number): void {
-    if (number !== this.#settled + 1) {
-      this.#settledLater.add(number);
+    if (number !== this.#settledThrough + 1) {
+      this.#settledOutOfOrder.add(number);
       return;
     }
-    this.#settled = number;
-    if (this.#settledLater.size > 0) while (this.#settledLater.delete(this.#settled + 1)) this.#settled += 1;
-    this.run();
-    if (this.#idle.length > 0 && !this.isWriting) for (const idle of this.#idle.splice(0)) idle();
+    this.#settledThrough = number;
+    if (this.#settledOutOfOrder.size > 0)
+      while (this.#settledOutOfOrder.delete(this.#settledThrough + 1)) this.#settledThrough += 1;
+    this.answerReadyReads();
+    if (this.#idleCallbacks.length > 0 && !this.isWriting)
+      for (const idle of this.#idleCallbacks.splice(0)) idle();
   }
 
   /** Calls `idle` once all commands have settled, immediately if none is pending. */
   whenIdle(idle: () => void): void {
-    if (this.isWriting) this.#idle.push(idle);
+    if (this.isWriting) this.#idleCallbacks.push(idle);
     else idle();
   }
 
   /** Registers a strong read. */
-  ask(read: OrderedRead): void {
-    this.readsAsked += 1;
-    read.number = this.readsAsked;
+  registerRead(read: OrderedRead): void {
+    this.readCount += 1;
+    read.number = this.readCount;
     read.writesBefore = this.#writes;
     this.#reads.push(read);
   }
 
   /** Answers the reads at the front that are confirmed and whose earlier commands have settled. */
-  run(): void {
-    for (let read = this.#front(); read !== undefined; read = this.#front()) {
-      if (!read.confirmed || read.writesBefore > this.#settled) return;
+  answerReadyReads(): void {
+    for (let read = this.#firstPendingRead(); read !== undefined; read = this.#firstPendingRead()) {
+      if (!read.confirmed || read.writesBefore > this.#settledThrough) return;
       read.answer();
     }
   }
 
   /** Called just before a command of this handle is applied. Answers the reads that were requested before that command. */
-  runBefore(readsBefore: number): void {
-    for (let read = this.#front(); read !== undefined && read.number <= readsBefore; read = this.#front()) {
+  answerReadsBefore(readsBefore: number): void {
+    for (
+      let read = this.#firstPendingRead();
+      read !== undefined && read.number <= readsBefore;
+      read = this.#firstPendingRead()
+    ) {
       read.answer();
     }
   }
@@ -101,13 +107,17 @@ export class HandleCalls {
    * Fails the reads that were requested before a command of this handle, because a checkpoint install skipped the state that they
    * needed.
    */
-  overtake(readsBefore: number): void {
-    for (let read = this.#front(); read !== undefined && read.number <= readsBefore; read = this.#front()) {
+  failOvertakenReads(readsBefore: number): void {
+    for (
+      let read = this.#firstPendingRead();
+      read !== undefined && read.number <= readsBefore;
+      read = this.#firstPendingRead()
+    ) {
       read.fail(readOvertaken());
     }
   }
 
-  #front(): OrderedRead | undefined {
+  #firstPendingRead(): OrderedRead | undefined {
     while (this.#head < this.#reads.length) {
       const read = this.#reads[this.#head];
       if (read !== undefined && !read.done) return read;

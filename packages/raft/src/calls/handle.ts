@@ -24,10 +24,10 @@ import type {
 } from '../api/group.ts';
 import type { CallOptions, Platform } from '../api/options.ts';
 import { checkCallOptions } from '../api/wait-for.ts';
-import { answerFor } from '../machine/result-copies.ts';
+import { copyAnswer } from '../machine/result-copies.ts';
 import type { Health } from '../status/health.ts';
 import type { Admission } from './admission.ts';
-import type { EndedCalls } from './call-metrics.ts';
+import type { CallMetrics } from './call-metrics.ts';
 import type { Commands } from './commands.ts';
 import { HandleCalls } from './handle-calls.ts';
 import type { Reads } from './reads.ts';
@@ -43,13 +43,13 @@ export interface HandlePort<Command, Query, Result> {
   readonly commands: Commands;
   readonly reads: Reads;
   readonly admission: Admission;
-  readonly ended: EndedCalls;
+  readonly callMetrics: CallMetrics;
   readonly platform: Pick<Platform, 'scheduler'>;
   applied(): Cursor;
   /** Returns an upper bound on the staleness of the applied state, in milliseconds, or null if unknown. */
   ageMs(): number | null;
   /** Determines whether calls are accepted, and supplies the error for rejected calls. */
-  readonly health: Pick<Health, 'takesCalls' | 'refusal'>;
+  readonly health: Pick<Health, 'acceptsCalls' | 'refusal'>;
 }
 
 /** Sends commands and queries to a group, and keeps them in order. */
@@ -63,14 +63,14 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
   }
 
   execute(command: Command, options: CommandOptions = {}): Promise<Executed<Result>> {
-    const { ended } = this.#port;
-    const since = ended.now;
+    const { callMetrics } = this.#port;
+    const since = callMetrics.now;
     // This is the hottest call, so it creates a single promise and awaits nothing.
     return new Promise((resolve, reject) => {
       this.#start([command], false, options, (error, settlement) => {
-        ended.commands.ended(since, error);
+        callMetrics.commands.recordCall(since, error);
         if (settlement === null) reject(error);
-        else resolve(executedOf(settlement));
+        else resolve(toExecuted(settlement));
       });
     });
   }
@@ -119,15 +119,15 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
   }
 
   submit(command: Command, done: Done<Executed<Result>>, options: CommandOptions = {}): void {
-    const { ended } = this.#port;
-    const since = ended.now;
+    const { callMetrics } = this.#port;
+    const since = callMetrics.now;
     this.#start([command], false, options, (error, settlement) => {
-      ended.commands.ended(since, error);
+      callMetrics.commands.recordCall(since, error);
       if (settlement === null) {
         this.#invokeCallback(done, error, null);
         return;
       }
-      this.#invokeCallback(done, null, executedOf(settlement));
+      this.#invokeCallback(done, null, toExecuted(settlement));
     });
   }
 
@@ -135,10 +135,10 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
     const port = this.#port;
     // The caller may reuse its buffer before the query runs.
     const query = isBytes(given) ? (copyOf(given) as Query) : given;
-    const { ended } = port;
+    const { callMetrics } = port;
     let since = 0;
     const fail = (error: SmaltiError): void => {
-      ended.reads.ended(since, error);
+      callMetrics.reads.recordCall(since, error);
       this.#invokeCallback(done, error, null);
     };
     const answer = (): void => {
@@ -151,7 +151,7 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
         fail(error as SmaltiError);
         return;
       }
-      ended.reads.ended(since, null);
+      callMetrics.reads.recordCall(since, null);
       this.#invokeCallback(done, null, found);
     };
     try {
@@ -162,14 +162,14 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
       if (this.#isFreshEnough(options.consistency ?? 'strong')) {
         if (port.machine.isChanging === true) {
           port.platform.scheduler.endOfTurn(answer);
-          since = ended.now;
+          since = callMetrics.now;
           return;
         }
         const found = this.#queryMachine(query);
         port.platform.scheduler.endOfTurn(() => this.#invokeCallback(done, null, found));
         return;
       }
-      since = ended.now;
+      since = callMetrics.now;
       port.reads.open(this.#calls, options, answer, fail);
     } catch (error) {
       port.platform.scheduler.endOfTurn(() => fail(error as SmaltiError));
@@ -183,16 +183,16 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
 
   hasRoom(bytes: number | null, timeoutMs = DEFAULT_CALL_TIMEOUT_MS): boolean {
     const { admission } = this.#port;
-    const { share } = this.#calls;
+    const { pending } = this.#calls;
     return bytes === null
-      ? admission.hasRoomForRead(share)
-      : admission.hasRoomForCommand(share, bytes + ENVELOPE_BYTES, timeoutMs);
+      ? admission.canAdmitRead(pending)
+      : admission.canAdmitCommand(pending, bytes + ENVELOPE_BYTES, timeoutMs);
   }
 
   /** Returns why this node rejects calls, or null. */
   #refusal(outcome: Outcome): SmaltiError | null {
     const { health } = this.#port;
-    return health.takesCalls ? null : health.refusal(outcome);
+    return health.acceptsCalls ? null : health.refusal(outcome);
   }
 
   /**
@@ -213,7 +213,7 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
     const port = this.#port;
     const answer = query === NO_QUERY ? (null as Result) : port.machine.query(query);
     try {
-      return { result: answerFor(port.machine, answer), at: port.applied(), ageMs: port.ageMs() };
+      return { result: copyAnswer(port.machine, answer), at: port.applied(), ageMs: port.ageMs() };
     } finally {
       // The result codec can read a view too.
       if (query !== NO_QUERY) port.machine.checkReads?.();
@@ -242,7 +242,7 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
     this.#closed = true;
     await new Promise<void>((resolve) =>
       this.#calls.whenIdle(() => {
-        if (isFirst) this.#port.commands.release(this.#calls);
+        if (isFirst) this.#port.commands.releaseSession(this.#calls);
         resolve();
       }),
     );
@@ -253,12 +253,12 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
   }
 
   #send(commands: readonly Command[], feed: boolean, options: CommandOptions): Promise<Settlement> {
-    const { ended } = this.#port;
-    const since = ended.now;
+    const { callMetrics } = this.#port;
+    const since = callMetrics.now;
     return new Promise((resolve, reject) => {
       this.#start(commands, feed, options, (error, settlement) => {
         // A command sent with `feed` is not counted, because its outcome is not awaited.
-        if (!feed) ended.commands.ended(since, error);
+        if (!feed) callMetrics.commands.recordCall(since, error);
         if (settlement === null) reject(error);
         else resolve(settlement);
       });
@@ -274,7 +274,7 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
       checkCallOptions(options, 'not-applied');
       if (!Array.isArray(commands))
         throw callError('BAD_OPTION', 'the commands must be an array', 'not-applied');
-      const kind = feed ? FEED : kindOf(options);
+      const kind = feed ? FEED_KIND : chooseRequestKind(options);
       const bytes = commands.map((command) => encode(port.machine.commands, command));
       port.commands.send(bytes, kind, this.#calls, options, settle);
     } catch (error) {
@@ -283,16 +283,16 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
   }
 }
 
-function executedOf<Result>({ results, last, term }: Settlement): Executed<Result> {
+function toExecuted<Result>({ results, last, term }: Settlement): Executed<Result> {
   return { result: results[0] as Result, at: { index: last, term } };
 }
 
-const SESSION: RequestKind = { type: 'session' };
-const FEED: RequestKind = { type: 'feed' };
+const SESSION_KIND: RequestKind = { type: 'session' };
+const FEED_KIND: RequestKind = { type: 'feed' };
 
 /** Returns the request kind: the handle's own session, or the id that the caller gave. */
-function kindOf({ as, through = 0, first = false }: CommandOptions): RequestKind {
-  return as === undefined ? SESSION : { type: 'given', id: checkedId(as, through), through, first };
+function chooseRequestKind({ as, through = 0, first = false }: CommandOptions): RequestKind {
+  return as === undefined ? SESSION_KIND : { type: 'given', id: checkedId(as, through), through, first };
 }
 
 /** Encodes a command on the caller's node and checks that it decodes, because every committed command must be decodable. */

@@ -10,8 +10,8 @@ import {
 import type { CommandPreparer, MachineFork, PreparationLimits } from '../api/preparer.ts';
 import type { Driver } from '../driver/driver.ts';
 import type { ProposalPosition } from '../engine/io.ts';
-import { leadIn } from '../engine/time/calendar.ts';
-import { jumpIn } from '../engine/time/time-jumps.ts';
+import { decodeCalendarLead } from '../engine/time/calendar.ts';
+import { decodeTimeJump } from '../engine/time/time-jumps.ts';
 import type { Applier } from '../machine/applier.ts';
 
 /** The maximum bytes of unapplied entries that are examined. If there are more, the leader waits until they are applied. */
@@ -66,16 +66,16 @@ export class LogEndFork {
     for (const tick of /* mark: unapplied-ticks */ this.#ticks) {
       const payload = payloadOf(tick);
       this.machine.tick(
-        this.#applier.contextOf(tick.index, tick),
-        jumpIn(payload),
-        leadIn(payload) ?? undefined,
+        this.#applier.createContext(tick.index, tick),
+        decodeTimeJump(payload),
+        decodeCalendarLead(payload) ?? undefined,
       );
     }
   }
 
   /** Returns the context in which an entry of the next proposal will be applied. */
   contextAt(index: Index): ApplyContext {
-    return this.#applier.contextOf(index, { term: this.#term, stamp: this.position.stamp });
+    return this.#applier.createContext(index, { term: this.#term, stamp: this.position.stamp });
   }
 }
 
@@ -86,7 +86,7 @@ export class LogEndFork {
 function unappliedTicks({ driver, applier }: ForkedReplica): readonly Entry[] | null {
   const [applied, last] = [applier.at.index, driver.last.index];
   if (applied === last) return [];
-  const tail = driver.recent((applied + 1) as Index, last, MAX_TAIL_BYTES);
+  const tail = driver.entriesInMemory((applied + 1) as Index, last, MAX_TAIL_BYTES);
   if (tail === null || tail.at(-1)?.index !== last || tail.some(changesMachine)) return null;
   return tail.filter(({ kind }) => kind === EntryKind.tick);
 }

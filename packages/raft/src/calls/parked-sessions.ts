@@ -1,6 +1,6 @@
 import { decodeEnvelope, type EntryDraft, EntryKind, type SessionKey } from '@smalti/core';
 import { MAX_BATCH_BYTES } from '../api/defaults.ts';
-import type { Room } from './backlog.ts';
+import type { Capacity } from './backlog.ts';
 import type { PreparedRound } from './prepared-round.ts';
 
 const EMPTY: EntryDraft = { kind: EntryKind.empty, payload: new Uint8Array(0) };
@@ -8,7 +8,7 @@ const EMPTY: EntryDraft = { kind: EntryKind.empty, payload: new Uint8Array(0) };
 const OVERHEAD_BYTES = 256;
 
 /** An envelope that the leader has accepted, but not yet appended. */
-export interface Parked {
+export interface ParkedEnvelope {
   readonly payload: Uint8Array;
   /** The monotonic time at which it was parked. */
   readonly since: number;
@@ -16,7 +16,7 @@ export interface Parked {
 
 interface State {
   /** The envelopes of each session, in order. No list is empty. */
-  readonly queues: Map<SessionKey, Parked[]>;
+  readonly queues: Map<SessionKey, ParkedEnvelope[]>;
   /** The sessions whose first envelope is a slow command, in the order in which those commands will run. */
   readonly slow: Set<SessionKey>;
   bytes: number;
@@ -32,7 +32,7 @@ export class ParkedSessions {
   readonly #mustSplit: (payload: Uint8Array) => boolean;
   #state = emptyState();
   /** The state before the current proposal, if that proposal has changed it. */
-  #before: State | null = null;
+  #stateBeforeProposal: State | null = null;
 
   constructor(now: () => number, mustSplit: (payload: Uint8Array) => boolean) {
     this.#now = now;
@@ -53,13 +53,13 @@ export class ParkedSessions {
   }
 
   /** The slow command that runs next, or undefined. */
-  get nextSlow(): Parked | undefined {
+  get nextSlow(): ParkedEnvelope | undefined {
     const [session] = this.#state.slow;
     return session === undefined ? undefined : this.#state.queues.get(session)?.[0];
   }
 
   /** Returns the entry for a new envelope, or null if the round cannot take it. */
-  draftOf(payload: Uint8Array, round: PreparedRound): EntryDraft | null {
+  draftOrPark(payload: Uint8Array, round: PreparedRound): EntryDraft | null {
     if (!this.isEmpty) {
       const envelope = decodeEnvelope(payload);
       if (envelope.type !== 'plain' && /* mark: session-is-parked */ this.#state.queues.has(envelope.session))
@@ -70,20 +70,20 @@ export class ParkedSessions {
     // More slow commands may follow, and finding each takes a round. Commands that need no round must not wait behind them.
     if (prepared === null && /* mark: queue-waits-for-round */ !this.#state.slow.size) return null;
     const { session } = decodeEnvelope(payload) as { readonly session: SessionKey };
-    if (prepared === 'slow') this.#changed().slow.add(session);
+    if (prepared === 'slow') this.#stateForUpdate().slow.add(session);
     return this.#park(session, payload, round);
   }
 
-  /** Adds the entries of the envelopes that no longer wait for a slow command, as far as the round and `room` allow. */
-  drain(drafts: EntryDraft[], round: PreparedRound, room: Room): void {
+  /** Adds the entries of the envelopes that no longer wait for a slow command, as far as the round and `capacity` allow. */
+  drain(drafts: EntryDraft[], round: PreparedRound, capacity: Capacity): void {
     if (!this.hasReleased) return;
-    const { queues, slow } = this.#changed();
-    let bytesLeft = Math.min(MAX_BATCH_BYTES, room.bytes);
+    const { queues, slow } = this.#stateForUpdate();
+    let bytesLeft = Math.min(MAX_BATCH_BYTES, capacity.bytes);
     for (const [session, queue] of queues) {
       if (slow.has(session)) continue;
       let taken = 0;
       for (const { payload } of queue) {
-        if ((bytesLeft <= 0 || drafts.length >= room.entries) && !continuesRun(payload)) break;
+        if ((bytesLeft <= 0 || drafts.length >= capacity.entries) && !continuesRun(payload)) break;
         const prepared = this.#prepare(payload, round);
         if (prepared === 'slow') slow.add(session);
         if (prepared === 'slow' || prepared === null) break;
@@ -100,8 +100,8 @@ export class ParkedSessions {
    * proposal has found a slow command.
    */
   endProposal(isAppended: boolean): boolean {
-    const before = this.#before ?? this.#state;
-    this.#before = null;
+    const before = this.#stateBeforeProposal ?? this.#state;
+    this.#stateBeforeProposal = null;
     if (!isAppended) this.#state = before;
     return this.#state.slow.size > before.slow.size;
   }
@@ -116,7 +116,7 @@ export class ParkedSessions {
 
   clear(): void {
     this.#state = emptyState();
-    this.#before = null;
+    this.#stateBeforeProposal = null;
   }
 
   #prepare(payload: Uint8Array, round: PreparedRound): Uint8Array | null | 'slow' {
@@ -124,7 +124,7 @@ export class ParkedSessions {
   }
 
   #park(session: SessionKey, payload: Uint8Array, round: PreparedRound): EntryDraft {
-    const state = this.#changed();
+    const state = this.#stateForUpdate();
     const queue = state.queues.get(session) ?? [];
     // A small payload may be a view of a large buffer.
     queue.push({ payload: new Uint8Array(payload), since: this.#now() });
@@ -142,9 +142,9 @@ export class ParkedSessions {
   }
 
   /** Returns the state, for a change that {@link endProposal} can undo. */
-  #changed(): State {
+  #stateForUpdate(): State {
     const { queues, slow, bytes } = this.#state;
-    this.#before ??= {
+    this.#stateBeforeProposal ??= {
       queues: new Map([...queues].map(([key, queue]) => [key, [...queue]])),
       slow: new Set(slow),
       bytes,

@@ -13,7 +13,7 @@ import type { GroupContext } from '../context/context.ts';
 import type { RuntimeOptions } from '../context/runtime-options.ts';
 import type { ProposalPosition } from '../engine/io.ts';
 import { inlinePrepareLimitMs, prepareLimitMs } from '../engine/timing.ts';
-import type { Room } from './backlog.ts';
+import type { Capacity } from './backlog.ts';
 import { type ForkedReplica, LogEndFork } from './log-end-fork.ts';
 
 /** A preparation round starts no further command after this many milliseconds, so that heartbeats are not delayed. */
@@ -38,7 +38,7 @@ export class PreparedRounds {
   /** True if the active machine version has slow commands. */
   get #allowsSlow(): boolean {
     const since = this.preparer.slowCommands?.since;
-    return since !== undefined && since <= (this.#deps.replica?.applier.version.now ?? 0);
+    return since !== undefined && since <= (this.#deps.replica?.applier.version.current ?? 0);
   }
 
   /** The limits of a command in a round. */
@@ -52,10 +52,12 @@ export class PreparedRounds {
   }
 
   /** Returns true if the envelope holds a command that must be prepared or split. */
-  wants(payload: Uint8Array): boolean {
+  needsPreparation(payload: Uint8Array): boolean {
     try {
       const envelope = decodeEnvelope(payload);
-      return isSingle(envelope) && (this.preparer.wants(envelope.command) || this.mustSplit(payload));
+      return (
+        isStandaloneCommand(envelope) && (this.preparer.wants(envelope.command) || this.mustSplit(payload))
+      );
     } catch {
       // An unreadable envelope is rejected later, by the `BeforeAppend` check.
       return false;
@@ -67,28 +69,28 @@ export class PreparedRounds {
     const { maxCommandBytes } = this.#deps.limits;
     if (payload.length <= maxCommandBytes || !this.#allowsSlow) return false;
     const envelope = decodeEnvelope(payload);
-    return isSingle(envelope) && envelope.command.length > maxCommandBytes;
+    return isStandaloneCommand(envelope) && envelope.command.length > maxCommandBytes;
   }
 
   /**
    * Returns null if nothing may be proposed yet, because the log holds commands that are not applied. The applier wakes the group once
    * it has applied them.
    */
-  open(room: Room): PreparedRound | null {
+  open(capacity: Capacity): PreparedRound | null {
     const deps = this.#deps;
     if (deps.replica === null) return null;
     const { applier } = deps.replica;
     // If the state machine is stopped or paused, waiting for it would block every write.
     if (applier.stopped || applier.paused) return PLAIN_ROUND;
     if (!this.preparer.isReady(() => deps.wake()))
-      return { ...PLAIN_ROUND, next: (payload) => (this.wants(payload) ? null : payload) };
+      return { ...PLAIN_ROUND, next: (payload) => (this.needsPreparation(payload) ? null : payload) };
     const fork = LogEndFork.open(deps.replica, this.preparer, this.limits);
-    return fork && new ForkedRound(deps, this.preparer, fork, room);
+    return fork && new ForkedRound(deps, this.preparer, fork, capacity);
   }
 }
 
 /** Returns true for a session's command that is not part of an atomic run. */
-function isSingle(envelope: CommandEnvelope): envelope is SessionCommand {
+function isStandaloneCommand(envelope: CommandEnvelope): envelope is SessionCommand {
   return envelope.type === 'command' && envelope.of === 1;
 }
 
@@ -123,16 +125,16 @@ class ForkedRound implements PreparedRound {
   #bytesLeft: number;
   #hasRun = false;
   /** False once the fork (the leader's copy of the state machine) may differ from the replicas. */
-  #inStep = true;
+  #isForkInSync = true;
 
-  constructor(deps: RoundDeps, preparer: CommandPreparer<unknown>, fork: LogEndFork, room: Room) {
+  constructor(deps: RoundDeps, preparer: CommandPreparer<unknown>, fork: LogEndFork, capacity: Capacity) {
     this.#deps = deps;
     this.#preparer = preparer;
     this.#fork = fork;
     this.position = fork.position;
     this.#index = fork.position.after;
-    this.#entriesLeft = room.entries;
-    this.#bytesLeft = Math.min(MAX_BATCH_BYTES, room.bytes);
+    this.#entriesLeft = capacity.entries;
+    this.#bytesLeft = Math.min(MAX_BATCH_BYTES, capacity.bytes);
     this.#endsAt = deps.platform.clock.now() + MAX_ROUND_MS;
     this.#deferred = [() => fork.applyTicks()];
   }
@@ -145,9 +147,9 @@ class ForkedRound implements PreparedRound {
     if (envelope.type === 'close') sessions.close(envelope.session);
     else if (envelope.type === 'fill') sessions.take(envelope, index);
     // Atomic runs (`executeMany`) are rare, so the fork does not apply them. After such a run, the fork no longer matches the replicas.
-    else if (envelope.of > 1) this.#inStep = false;
+    else if (envelope.of > 1) this.#isForkInSync = false;
     else if (envelope.type === 'command' && this.#preparer.wants(envelope.command)) {
-      if (!this.#catchUp()) return null;
+      if (!this.#applyDeferred()) return null;
       const prepared = sessions.take(envelope, index) ? this.#prepare(envelope, index) : null;
       if (prepared === 'slow') return prepared;
       appended = prepared ?? payload;
@@ -172,14 +174,14 @@ class ForkedRound implements PreparedRound {
   }
 
   /** Applies the deferred entries to the fork. Returns false if the round cannot prepare another command. */
-  #catchUp(): boolean {
+  #applyDeferred(): boolean {
     for (const apply of this.#deferred.splice(0)) {
       if (!this.#mayRun()) return false;
       try {
         apply();
       } catch (error) {
         // An error other than a rejection stops the replicas at this entry too.
-        if (!(error instanceof RejectCommand)) this.#inStep = false;
+        if (!(error instanceof RejectCommand)) this.#isForkInSync = false;
       }
       this.#hasRun = this.#index > this.position.after;
     }
@@ -189,8 +191,8 @@ class ForkedRound implements PreparedRound {
   /** The first command of a round always runs, however slow the host is. */
   #mayRun(): boolean {
     const hasTime = !this.#hasRun || this.#deps.platform.clock.now() < this.#endsAt;
-    this.#inStep &&= /* mark: round-has-time */ hasTime && this.#entriesLeft > 0 && this.#bytesLeft > 0;
-    return this.#inStep;
+    this.#isForkInSync &&= /* mark: round-has-time */ hasTime && this.#entriesLeft > 0 && this.#bytesLeft > 0;
+    return this.#isForkInSync;
   }
 
   /** Returns null if the preparer fails. */
@@ -203,13 +205,13 @@ class ForkedRound implements PreparedRound {
         commands.decode(envelope.command),
         this.#fork.contextAt(index),
       );
-      if (/* mark: fork-has-diverged */ prepared.diverged || prepared.isSlow) this.#inStep = false;
+      if (/* mark: fork-has-diverged */ prepared.diverged || prepared.isSlow) this.#isForkInSync = false;
       if (prepared.isSlow) return 'slow';
       const command = encodePrepared(commands, prepared.command, limits.maxCommandBytes);
       return encodeEnvelope({ ...envelope, command });
     } catch (error) {
       this.#deps.note('warn', `could not prepare the command for entry ${index}: ${String(error)}`);
-      this.#inStep = false;
+      this.#isForkInSync = false;
       return null;
     }
   }

@@ -9,16 +9,16 @@ import {
 } from '@smalti/core';
 import { MAX_BATCH_BYTES, MAX_BATCH_ENTRIES } from '../api/defaults.ts';
 import type { GroupContext } from '../context/context.ts';
-import type { Backlog, Room } from './backlog.ts';
+import type { Backlog, Capacity } from './backlog.ts';
 import type { BeforeAppend } from './before-append.ts';
 import type { Commands } from './commands.ts';
 import { ForwardReplies, type RefusalCause } from './forward-replies.ts';
 import { PLAIN_ROUND, type PreparedRound } from './prepared-round.ts';
 import type { Request } from './request.ts';
-import type { MarkQueues, SlowCommands } from './slow-commands.ts';
+import type { SlowCommands, WatchQueuedCommands } from './slow-commands.ts';
 
 /** Commands that a follower has forwarded, and that wait to be proposed. */
-interface Foreign {
+interface ForwardedBatch {
   readonly sender: MemberKey;
   /** Null if the sender no longer waits for the reply. */
   from: MemberKey | null;
@@ -31,7 +31,7 @@ interface Foreign {
   /** True if one of the commands must be prepared. Such a batch may be appended in pieces. */
   readonly unprepared: boolean;
   /** The number of this batch's envelopes that are already in the log, and the log index of the first one. */
-  done: number;
+  appendedCount: number;
   first: Index;
 }
 
@@ -39,8 +39,8 @@ interface Foreign {
  * The part of a forwarded batch that one proposal holds. `at` is where the part starts among the proposal's draft entries. `end` is
  * where it ends, exclusive, among the batch's envelopes.
  */
-interface Piece {
-  readonly item: Foreign;
+interface BatchSlice {
+  readonly item: ForwardedBatch;
   readonly at: number;
   readonly end: number;
 }
@@ -69,17 +69,17 @@ export class Proposals {
   readonly #beforeAppend: BeforeAppend;
   readonly #replies: ForwardReplies;
   /** Null if the group has no preparer. */
-  readonly #slow: SlowCommands | null;
+  readonly #slowCommands: SlowCommands | null;
   /**
    * Preparation rounds start alternately with forwarded commands and with this node's own commands, so that neither kind can use up the
    * time of every round.
    */
-  #foreignFirst = false;
-  #foreign: Foreign[] = [];
-  #foreignBytes = 0;
+  #forwardedFirst = false;
+  #forwarded: ForwardedBatch[] = [];
+  #forwardedBytes = 0;
   #accepted = 0;
   /** The term of the last accepted batch. */
-  #acceptedIn: Term | null = null;
+  #lastAcceptedTerm: Term | null = null;
   /** The last refused forwarded batch of each sender. */
   readonly #refused = new Map<MemberKey, { readonly term: Term; readonly id: number }>();
 
@@ -90,7 +90,7 @@ export class Proposals {
     beforeAppend: BeforeAppend,
     slow: SlowCommands | null = null,
   ) {
-    this.#slow = slow;
+    this.#slowCommands = slow;
     this.#context = context;
     this.#commands = commands;
     this.#backlog = backlog;
@@ -104,24 +104,24 @@ export class Proposals {
     const refused = this.#refused.get(from);
     const mayTake =
       !(refused?.term === term && refused.id + 1 === /* mark: follows-refusal */ id) &&
-      !this.#replies.owesRefusal(from) &&
+      !this.#replies.hasUnsentRefusal(from) &&
       consensus.leads &&
       consensus.term === term &&
       envelopes.length > 0;
     // The last accepted batch may exceed the limit.
     const full =
-      this.#foreignBytes >= limits.maxPendingBytes ||
-      (this.#foreign.length > 0 && !hasRoom(this.#backlog.room));
+      this.#forwardedBytes >= limits.maxPendingBytes ||
+      (this.#forwarded.length > 0 && !hasCapacity(this.#backlog.capacity));
     if (!mayTake || full) {
       this.#refuse({ from, term, id }, mayTake ? { full } : {});
       return;
     }
     this.#refused.delete(from);
-    this.#acceptedIn = term;
+    this.#lastAcceptedTerm = term;
     let bytes = 0;
     for (const envelope of envelopes) bytes += envelope.length + OVERHEAD_BYTES;
-    const unprepared = envelopes.some((envelope) => this.#slow?.rounds.wants(envelope));
-    this.#foreign.push({
+    const unprepared = envelopes.some((envelope) => this.#slowCommands?.rounds.needsPreparation(envelope));
+    this.#forwarded.push({
       sender: from,
       from,
       id,
@@ -130,10 +130,10 @@ export class Proposals {
       envelopes: ownPieces(envelopes),
       bytes,
       unprepared,
-      done: 0,
+      appendedCount: 0,
       first: 0 as Index,
     });
-    this.#foreignBytes += bytes;
+    this.#forwardedBytes += bytes;
   }
 
   /**
@@ -143,58 +143,62 @@ export class Proposals {
   forget(peer: MemberKey): void {
     this.#refused.delete(peer);
     this.#replies.forget(peer);
-    for (const foreign of this.#foreign) if (foreign.from === peer) foreign.from = null;
+    for (const foreign of this.#forwarded) if (foreign.from === peer) foreign.from = null;
   }
 
   /** Refuses the queued forwarded commands after a change of leader or term, or the install of a checkpoint. */
   leaderLost(): void {
-    const queued = this.#foreign.splice(0);
-    this.#foreignBytes = 0;
+    const queued = this.#forwarded.splice(0);
+    this.#forwardedBytes = 0;
     for (const item of queued) this.#abandon(item);
     const { leads, term } = this.#context.consensus;
     // The followers of a node that still leads rely on its replies, and on the refusal of their later batches.
-    if (leads && term === this.#acceptedIn) return;
+    if (leads && term === this.#lastAcceptedTerm) return;
     this.#refused.clear();
     this.#replies.forgetAll();
   }
 
   /** Called at the end of each event loop turn. `busy` is true while commands must wait, as when a batch is being written. */
-  turn(busy: boolean): void {
-    this.#replies.pay();
-    // Computing the room reads the clock, and the result matters only to parked commands.
-    this.#slow?.turn(busy || (!this.#slow.parked.isEmpty && !hasRoom(this.#backlog.room)), this.#markQueues);
-    if (this.#context.consensus.leads && !busy && !this.#slow?.holdsLog) this.#propose();
+  endTurn(busy: boolean): void {
+    this.#replies.retryUnsent();
+    // Computing the capacity reads the clock, and the result matters only to parked commands.
+    this.#slowCommands?.endTurn(
+      busy || (!this.#slowCommands.parked.isEmpty && !hasCapacity(this.#backlog.capacity)),
+      this.#watchQueuedCommands,
+    );
+    if (this.#context.consensus.leads && !busy && !this.#slowCommands?.holdsLog) this.#propose();
   }
 
-  readonly #markQueues: MarkQueues = () => {
-    const [own, foreign] = [this.#commands.newest, this.#accepted];
-    return () => !this.#commands.hasQueued(own) && !this.#foreign.some(({ serial }) => serial <= foreign);
+  readonly #watchQueuedCommands: WatchQueuedCommands = () => {
+    const [own, foreign] = [this.#commands.newestRequestNumber, this.#accepted];
+    return () => !this.#commands.hasQueued(own) && !this.#forwarded.some(({ serial }) => serial <= foreign);
   };
 
   #propose(): void {
-    const { room } = this.#backlog;
-    if (!hasRoom(room)) {
+    const { capacity } = this.#backlog;
+    if (!hasCapacity(capacity)) {
       this.#backlog.setFull(this.#commands.queued > 0);
       return;
     }
-    const parked = this.#slow?.parked;
+    const parked = this.#slowCommands?.parked;
     const needsRound =
-      this.#commands.hasUnprepared || parked?.hasReleased || this.#foreign.some((item) => item.unprepared);
+      this.#commands.hasUnprepared || parked?.hasReleased || this.#forwarded.some((item) => item.unprepared);
     let round = parked?.isEmpty === false ? PLAIN_ROUND : null;
-    if (needsRound && this.#slow !== null) {
-      round = this.#slow.rounds.open(room);
+    if (needsRound && this.#slowCommands !== null) {
+      round = this.#slowCommands.rounds.open(capacity);
       if (round === null) return;
     }
     const drafts: EntryDraft[] = [];
-    if (round !== null) parked?.drain(drafts, round, room);
-    const takesMore = !this.#slow?.isFull;
+    if (round !== null) parked?.drain(drafts, round, capacity);
+    const takesMore = !this.#slowCommands?.isFull;
     // Leave half of the capacity for forwarded commands.
-    const share = this.#foreign.length > 0 ? Math.ceil(room.entries / 2) : room.entries;
-    this.#foreignFirst = round === null ? false : !this.#foreignFirst;
-    let pieces = takesMore && this.#foreignFirst ? this.#takeForeign(drafts, room.entries, round) : [];
+    const share = this.#forwarded.length > 0 ? Math.ceil(capacity.entries / 2) : capacity.entries;
+    this.#forwardedFirst = round === null ? false : !this.#forwardedFirst;
+    let pieces =
+      takesMore && this.#forwardedFirst ? this.#takeForwarded(drafts, capacity.entries, round) : [];
     const ownAt = drafts.length;
-    const own = takesMore ? this.#takeOwn(drafts, share, room.bytes, round) : [];
-    if (takesMore && !this.#foreignFirst) pieces = this.#takeForeign(drafts, room.entries, round);
+    const own = takesMore ? this.#takeOwn(drafts, share, capacity.bytes, round) : [];
+    if (takesMore && !this.#forwardedFirst) pieces = this.#takeForwarded(drafts, capacity.entries, round);
     round?.close();
     if (drafts.length === 0) {
       // A parked command may have turned out to be slow.
@@ -207,21 +211,21 @@ export class Proposals {
     const head = entries?.[0];
     parked?.endProposal(head !== undefined);
     if (head === undefined) {
-      this.#commands.back(own);
+      this.#commands.requeue(own);
       // A leader refuses proposals during a leadership transfer, so keep the forwarded commands until the transfer has ended.
-      if (this.#context.consensus.leads) this.#keep(foreign);
+      if (this.#context.consensus.leads) this.#requeue(foreign);
       else for (const item of foreign) this.#abandon(item);
       return;
     }
-    this.#backlog.proposed(entries ?? []);
-    this.#backlog.placed(own.length);
-    this.#commands.placed(own, (head.index + ownAt) as Index, head.term);
+    this.#backlog.recordProposed(entries ?? []);
+    this.#backlog.recordAppended(own.length);
+    this.#commands.recordAppended(own, (head.index + ownAt) as Index, head.term);
     for (const { item, at, end } of pieces) {
-      if (item.done === 0) item.first = (head.index + at) as Index;
-      item.done = end;
+      if (item.appendedCount === 0) item.first = (head.index + at) as Index;
+      item.appendedCount = end;
       const { from, term, id, first, envelopes } = item;
-      if (end < envelopes.length) this.#keep([item]);
-      else if (from !== null) this.#replies.give(from, { term, id, first });
+      if (end < envelopes.length) this.#requeue([item]);
+      else if (from !== null) this.#replies.sendOrQueue(from, { term, id, first });
     }
   }
 
@@ -232,24 +236,24 @@ export class Proposals {
     round: PreparedRound | null,
   ): readonly Request[] {
     const maxEntries = Math.min(round === null ? MAX_BATCH_ENTRIES : MAX_ROUND_ENTRIES, entries);
-    const own = this.#commands.take(maxEntries, Math.min(MAX_BATCH_BYTES, bytes));
+    const own = this.#commands.dequeue(maxEntries, Math.min(MAX_BATCH_BYTES, bytes));
     this.#backlog.setFull(this.#commands.queued > 0);
     for (const [at, request] of own.entries()) {
-      const refusal = this.#draft(round === null ? drafts : [], request.envelopes, null);
+      const refusal = this.#addAllDraftsOrNone(round === null ? drafts : [], request.envelopes, null);
       // The sequence number of a refused request must still be consumed.
       if (refusal !== null) this.#commands.refuse(request, refusal.error);
       if (round === null && refusal !== null)
         drafts.push(...request.envelopes.map((payload) => ({ kind: EntryKind.command, payload })));
       if (round === null || this.#addDrafts(drafts, request.envelopes, 0, round) === request.envelopes.length)
         continue;
-      this.#commands.back(own.slice(at));
+      this.#commands.requeue(own.slice(at));
       return own.slice(0, at);
     }
     return own;
   }
 
   /** Adds drafts for all of the envelopes, or for none. @returns the error and the position, from 1, of an envelope that was rejected. */
-  #draft(
+  #addAllDraftsOrNone(
     drafts: EntryDraft[],
     envelopes: readonly Uint8Array[],
     from: MemberKey | null,
@@ -267,24 +271,26 @@ export class Proposals {
   }
 
   /**
-   * Takes queued forwarded batches up to `room`, but at least one, because a single batch may exceed the whole capacity. Only the last
+   * Takes queued forwarded batches up to `capacity`, but at least one, because a single batch may exceed the whole capacity. Only the last
    * batch can be taken in part.
    */
-  #takeForeign(drafts: EntryDraft[], room: number, round: PreparedRound | null): Piece[] {
-    const taken: Piece[] = [];
+  #takeForwarded(drafts: EntryDraft[], capacity: number, round: PreparedRound | null): BatchSlice[] {
+    const taken: BatchSlice[] = [];
     let bytes = 0;
-    const most = Math.min(2 * MAX_BATCH_ENTRIES, room);
+    const max = Math.min(2 * MAX_BATCH_ENTRIES, capacity);
     while (
-      this.#foreign.length > 0 &&
-      (taken.length === 0 || (drafts.length < most && bytes < MAX_BATCH_BYTES))
+      this.#forwarded.length > 0 &&
+      (taken.length === 0 || (drafts.length < max && bytes < MAX_BATCH_BYTES))
     ) {
-      const item = this.#foreign.shift() as Foreign;
-      this.#foreignBytes -= item.bytes;
+      const item = this.#forwarded.shift() as ForwardedBatch;
+      this.#forwardedBytes -= item.bytes;
       const at = drafts.length;
-      if (item.done === 0 && !this.#accept(round === null ? drafts : [], item)) continue;
+      if (item.appendedCount === 0 && !this.#accept(round === null ? drafts : [], item)) continue;
       const end =
-        round === null ? item.envelopes.length : this.#addDrafts(drafts, item.envelopes, item.done, round);
-      if (end === item.done) this.#keep([item]);
+        round === null
+          ? item.envelopes.length
+          : this.#addDrafts(drafts, item.envelopes, item.appendedCount, round);
+      if (end === item.appendedCount) this.#requeue([item]);
       else taken.push({ item, at, end });
       if (end < item.envelopes.length) break;
       bytes += item.bytes;
@@ -303,7 +309,7 @@ export class Proposals {
     round: PreparedRound,
   ): number {
     for (let at = start; at < envelopes.length; at++) {
-      const draft = this.#slow?.parked.draftOf(envelopes[at] as Uint8Array, round) ?? null;
+      const draft = this.#slowCommands?.parked.draftOrPark(envelopes[at] as Uint8Array, round) ?? null;
       if (draft === null) return at;
       drafts.push(draft);
     }
@@ -311,24 +317,24 @@ export class Proposals {
   }
 
   /** Adds the drafts of a forwarded batch, or refuses the batch and returns false. */
-  #accept(drafts: EntryDraft[], item: Foreign): boolean {
+  #accept(drafts: EntryDraft[], item: ForwardedBatch): boolean {
     if (item.term !== this.#context.consensus.term) {
       this.#refuse(item);
       return false;
     }
-    const refusal = this.#draft(drafts, item.envelopes, item.sender);
+    const refusal = this.#addAllDraftsOrNone(drafts, item.envelopes, item.sender);
     if (refusal === null) return true;
     const reason = refusal.error.message.slice(0, MAX_REASON_LENGTH);
     this.#context.note('warn', `refuses what ${item.sender} has forwarded: ${reason}`);
     this.#refuse(item, { rejected: refusal.position, reason });
     // The sender resends its later batches too, so none of them may stay in the queue.
-    const follows = ({ sender, from }: Foreign): boolean =>
+    const follows = ({ sender, from }: ForwardedBatch): boolean =>
       /* mark: later-forwards */ sender === item.sender && from === item.from;
-    for (const later of this.#foreign.filter(follows)) {
-      this.#foreignBytes -= later.bytes;
+    for (const later of this.#forwarded.filter(follows)) {
+      this.#forwardedBytes -= later.bytes;
       this.#refuse(later);
     }
-    this.#foreign = this.#foreign.filter((each) => !follows(each));
+    this.#forwarded = this.#forwarded.filter((each) => !follows(each));
     return false;
   }
 
@@ -336,25 +342,25 @@ export class Proposals {
    * Gives up a queued forwarded batch. A refusal promises that none of the batch is in the log, so a partly appended batch is never
    * refused. If this node still leads, it appends the rest; otherwise the sender resends the batch to the next leader.
    */
-  #abandon(item: Foreign): void {
+  #abandon(item: ForwardedBatch): void {
     const { leads, term } = this.#context.consensus;
-    if (item.done === 0) this.#refuse(item);
-    else if (leads && term === item.term) this.#keep([item]);
+    if (item.appendedCount === 0) this.#refuse(item);
+    else if (leads && term === item.term) this.#requeue([item]);
   }
 
-  #keep(foreign: readonly Foreign[]): void {
-    this.#foreign = [...foreign, ...this.#foreign];
-    for (const { bytes } of foreign) this.#foreignBytes += bytes;
+  #requeue(foreign: readonly ForwardedBatch[]): void {
+    this.#forwarded = [...foreign, ...this.#forwarded];
+    for (const { bytes } of foreign) this.#forwardedBytes += bytes;
   }
 
-  #refuse({ from, term, id }: Pick<Foreign, 'from' | 'term' | 'id'>, cause: RefusalCause = {}): void {
+  #refuse({ from, term, id }: Pick<ForwardedBatch, 'from' | 'term' | 'id'>, cause: RefusalCause = {}): void {
     if (from === null) return;
     const last = this.#refused.get(from);
     if (last?.term !== term || last.id < id) this.#refused.set(from, { term, id });
-    this.#replies.give(from, { term, id, first: 0 as Index, ...cause });
+    this.#replies.sendOrQueue(from, { term, id, first: 0 as Index, ...cause });
   }
 }
 
-function hasRoom({ entries, bytes }: Room): boolean {
+function hasCapacity({ entries, bytes }: Capacity): boolean {
   return entries > 0 && bytes > 0;
 }

@@ -1,5 +1,5 @@
 import { DEFAULT_CALL_TIMEOUT_MS, type Index, onAbort, type SmaltiError } from '@smalti/core';
-import { aborted, unanswered } from '../api/errors.ts';
+import { aborted, readTimedOut } from '../api/errors.ts';
 import type { CallOptions } from '../api/options.ts';
 import type { GroupContext } from '../context/context.ts';
 import type { Admission } from './admission.ts';
@@ -29,18 +29,18 @@ function isOpen(read: Read): boolean {
 export class Reads {
   readonly #context: Pick<GroupContext, 'platform' | 'applied' | 'offlineReason' | 'wake'>;
   /** Sends a ReadIndex request with this id. */
-  readonly #ask: (id: number) => void;
+  readonly #requestReadIndex: (id: number) => void;
   readonly #admission: Admission;
   readonly #deadlines: Deadlines<Read>;
   #waiting: Read[] = [];
-  readonly #asked = new Map<number, Read[]>();
+  readonly #inFlight = new Map<number, Read[]>();
   /** Reads whose confirmed index has not been applied yet. */
-  #ahead: { index: Index; reads: Read[] }[] = [];
+  #awaitingApply: { index: Index; reads: Read[] }[] = [];
   #sweepAt = SWEEP_THRESHOLD;
-  #ids = 0;
-  readonly #open = new Set<Read>();
+  #lastRequestId = 0;
+  readonly #pending = new Set<Read>();
   /** True after a failure, until `release` allows a retry. */
-  #held = false;
+  #isPaused = false;
 
   constructor(
     context: Pick<GroupContext, 'platform' | 'applied' | 'offlineReason' | 'wake'>,
@@ -49,21 +49,21 @@ export class Reads {
   ) {
     this.#context = context;
     this.#admission = admission;
-    this.#ask = ask;
+    this.#requestReadIndex = ask;
     this.#deadlines = new Deadlines(
       context.platform.clock,
-      () => this.#open,
-      (read) => read.fail(unanswered(this.#awaitedBy(read), context.offlineReason())),
+      () => this.#pending,
+      (read) => read.fail(readTimedOut(this.#describeWait(read), context.offlineReason())),
     );
   }
 
   /** The number of unanswered reads. */
   get size(): number {
-    return this.#open.size;
+    return this.#pending.size;
   }
 
   get waiting(): boolean {
-    return this.#waiting.length > 0 && !this.#held;
+    return this.#waiting.length > 0 && !this.#isPaused;
   }
 
   /**
@@ -78,12 +78,12 @@ export class Reads {
     fail: (error: SmaltiError) => void,
   ): void {
     if (options.signal?.aborted) throw aborted('none');
-    this.#admission.takeRead(calls.share);
+    this.#admission.admitRead(calls.pending);
     const finish = (read: Read): boolean => {
       if (read.done) return false;
       read.done = true;
-      this.#open.delete(read);
-      this.#admission.giveRead(calls.share);
+      this.#pending.delete(read);
+      this.#admission.releaseRead(calls.pending);
       read.unlisten?.();
       return true;
     };
@@ -100,18 +100,18 @@ export class Reads {
         if (!finish(read)) return;
         fail(error);
         // Later reads of the same handle were waiting for this one.
-        calls.run();
+        calls.answerReadyReads();
       },
-      deadline: this.#deadlines.in(options.timeoutMs ?? DEFAULT_CALL_TIMEOUT_MS),
+      deadline: this.#deadlines.deadlineAfter(options.timeoutMs ?? DEFAULT_CALL_TIMEOUT_MS),
       awaitedIndex: null,
       unlisten: null,
     };
-    this.#open.add(read);
+    this.#pending.add(read);
     const { signal } = options;
     if (signal !== undefined) read.unlisten = onAbort([signal], () => read.fail(aborted('none')));
-    calls.ask(read);
+    calls.registerRead(read);
     // Sweep finished reads, so that they do not accumulate while no ReadIndex request can be sent.
-    if (this.#waiting.length >= 2 * this.#open.size + SWEEP_THRESHOLD)
+    if (this.#waiting.length >= 2 * this.#pending.size + SWEEP_THRESHOLD)
       this.#waiting = this.#waiting.filter(isOpen);
     this.#waiting.push(read);
     this.#context.wake();
@@ -120,56 +120,56 @@ export class Reads {
   /** Sends one ReadIndex request for all waiting reads. Called at the end of each event loop turn. */
   flush(): void {
     if (!this.waiting) return;
-    this.#ids += 1;
-    const id = this.#ids;
+    this.#lastRequestId += 1;
+    const id = this.#lastRequestId;
     const reads = this.#waiting.filter(isOpen);
     this.#waiting = [];
     if (reads.length === 0) return;
-    this.#asked.set(id, reads);
-    this.#ask(id);
+    this.#inFlight.set(id, reads);
+    this.#requestReadIndex(id);
   }
 
   ready(id: number, index: Index): void {
-    const reads = this.#asked.get(id);
+    const reads = this.#inFlight.get(id);
     if (reads === undefined) return;
-    this.#asked.delete(id);
+    this.#inFlight.delete(id);
     for (const read of reads) read.awaitedIndex = index;
     if (index <= this.#context.applied().index) this.#confirm(reads);
-    else this.#ahead.push({ index, reads });
-    if (this.#ahead.length >= this.#sweepAt) {
-      this.#ahead = this.#ahead.filter((batch) => batch.reads.some(isOpen));
-      this.#sweepAt = 2 * this.#ahead.length + SWEEP_THRESHOLD;
+    else this.#awaitingApply.push({ index, reads });
+    if (this.#awaitingApply.length >= this.#sweepAt) {
+      this.#awaitingApply = this.#awaitingApply.filter((batch) => batch.reads.some(isOpen));
+      this.#sweepAt = 2 * this.#awaitingApply.length + SWEEP_THRESHOLD;
     }
   }
 
   /** Requeues reads that were not confirmed. They are retried after `release`. */
   failed(id: number): void {
-    const reads = this.#asked.get(id);
+    const reads = this.#inFlight.get(id);
     if (reads === undefined) return;
-    this.#asked.delete(id);
+    this.#inFlight.delete(id);
     this.#waiting = [...reads.filter(isOpen), ...this.#waiting];
-    this.#held = true;
+    this.#isPaused = true;
   }
 
   /** Allows failed reads to be retried, after a delay, a change of leader or a new peer connection. */
   release(): void {
-    this.#held = false;
+    this.#isPaused = false;
   }
 
   /** Confirms the reads whose index has now been applied. */
   applied(index: Index): void {
-    if (this.#ahead.length === 0) return;
-    const due = this.#ahead.filter((batch) => batch.index <= index);
+    if (this.#awaitingApply.length === 0) return;
+    const due = this.#awaitingApply.filter((batch) => batch.index <= index);
     if (due.length === 0) return;
-    this.#ahead = this.#ahead.filter((batch) => batch.index > index);
+    this.#awaitingApply = this.#awaitingApply.filter((batch) => batch.index > index);
     for (const batch of due) this.#confirm(batch.reads);
   }
 
   failAll(make: () => SmaltiError): void {
-    const all = [...this.#open];
+    const all = [...this.#pending];
     this.#waiting = [];
-    this.#asked.clear();
-    this.#ahead = [];
+    this.#inFlight.clear();
+    this.#awaitingApply = [];
     for (const read of all) read.fail(make());
   }
 
@@ -177,7 +177,7 @@ export class Reads {
     this.#deadlines.close();
   }
 
-  #awaitedBy({ confirmed, awaitedIndex }: Read): string {
+  #describeWait({ confirmed, awaitedIndex }: Read): string {
     if (confirmed) return 'earlier calls of the same handle, which the read must follow';
     if (awaitedIndex === null) return 'a leader to confirm the read';
     return `this node to apply entry ${awaitedIndex}, which the read must include`;
@@ -185,6 +185,6 @@ export class Reads {
 
   #confirm(reads: readonly Read[]): void {
     for (const read of reads) read.confirmed = true;
-    for (const read of reads) if (!read.done) read.calls.run();
+    for (const read of reads) if (!read.done) read.calls.answerReadyReads();
   }
 }

@@ -41,7 +41,7 @@ export type RequestKind =
 
 const NO_ENVELOPES: readonly Uint8Array[] = [];
 /** Commands up to this size are encoded into a shared buffer. */
-const SMALL_BYTES = 1024;
+const MAX_POOLED_COMMAND_BYTES = 1024;
 
 /** A pending request from this node. Only `Commands` modifies it. */
 export class Request implements Waiter {
@@ -56,19 +56,19 @@ export class Request implements Waiter {
   bytes: number;
   readonly settle: Settle;
   /** The request's number among the handle's commands, and how many of the handle's reads must be answered before the request is applied. */
-  readonly place: number;
+  readonly writeNumber: number;
   readonly readsBefore: number;
   /** `queued`: waiting on this node. `sent`: may have reached a leader. `placed`: has an index in a leader's log. */
   state: 'queued' | 'sent' | 'placed' | 'done' = 'queued';
   /** The encoded payloads; empty until the request is first dequeued. */
   envelopes = NO_ENVELOPES;
   /** The number of entries in the last attempt. */
-  span = 0;
+  entryCount = 0;
   /** Null until the request has a sequence number. */
   session: ClientSession | null = null;
   sequence = 0;
   /** True if an earlier copy may be in flight even though the request is queued. */
-  copies = false;
+  mayHaveCopyInFlight = false;
   /** True if the leader must prepare or split the command. */
   unprepared = false;
   /** The number of leaders that were lost after they may have begun to prepare the command. */
@@ -82,7 +82,7 @@ export class Request implements Waiter {
   deadline = Number.POSITIVE_INFINITY;
   unlisten: (() => void) | null = null;
   /** The next request that waits for the same sequence number. */
-  twin: Request | null = null;
+  nextWaiter: Request | null = null;
 
   constructor(
     number: number,
@@ -98,16 +98,16 @@ export class Request implements Waiter {
     this.calls = calls;
     this.bytes = bytes;
     this.settle = settle;
-    this.place = calls?.write() ?? 0;
+    this.writeNumber = calls?.registerWrite() ?? 0;
     // A command with a caller-assigned id (`as`) may already be in the log, ahead of the handle's earlier reads.
-    this.readsBefore = kind.type === 'given' && !kind.first ? 0 : (calls?.readsAsked ?? 0);
+    this.readsBefore = kind.type === 'given' && !kind.first ? 0 : (calls?.readCount ?? 0);
   }
 }
 
 /** Returns the outcome of a request that has not settled. */
 export function outcomeOf(request: Request): 'not-applied' | 'unknown' {
   if (request.kind.type === 'fill') return 'unknown';
-  return request.state === 'queued' && !request.copies ? 'not-applied' : 'unknown';
+  return request.state === 'queued' && !request.mayHaveCopyInFlight ? 'not-applied' : 'unknown';
 }
 
 /**
@@ -116,11 +116,11 @@ export function outcomeOf(request: Request): 'not-applied' | 'unknown' {
  */
 export function outcomeOfUnknown({ kind, session }: Request): 'not-applied' | 'unknown' {
   const isOwn = kind.type === 'session' && session instanceof OwnSession;
-  return isOwn && !session.uncertain ? 'not-applied' : 'unknown';
+  return isOwn && !session.mayHaveExpired ? 'not-applied' : 'unknown';
 }
 
 /** Returns the id for `Group.outcome`, if the request has a sequence number. */
-export function idOf(request: Request): CommandId | null {
+export function commandIdOf(request: Request): CommandId | null {
   const { session, sequence } = request;
   if (session === null || sequence === 0) return null;
   return { session: sessionIdOf(session.key), sequence };
@@ -157,7 +157,7 @@ export function encodeSessionRun(
   return commands.map((command, part) =>
     encodeEnvelope(
       { type: 'command', session, sequence, through, opening, part, of, command },
-      command.length > SMALL_BYTES ? undefined : writer,
+      command.length > MAX_POOLED_COMMAND_BYTES ? undefined : writer,
     ),
   );
 }
@@ -167,7 +167,7 @@ export function encodeSessionRun(
  *
  * @throws SmaltiError `NO_COMMANDS` or `COMMAND_TOO_LARGE`.
  */
-export function sizeOf(
+export function checkAndCountBytes(
   commands: readonly Uint8Array[],
   kind: RequestKind,
   limits: Pick<GroupLimits, 'maxCommandBytes' | 'carriedBytes'>,
@@ -181,9 +181,9 @@ export function sizeOf(
   }
   let bytes = 0;
   for (const command of commands) bytes += command.length;
-  const most = large ? largeCommandBytes(limits) : limits.maxCommandBytes;
-  if (bytes > most) {
-    const text = `${bytes} bytes of commands in one call, at most ${most} are allowed (maxCommandBytes)`;
+  const max = large ? largeCommandBytes(limits) : limits.maxCommandBytes;
+  if (bytes > max) {
+    const text = `${bytes} bytes of commands in one call, at most ${max} are allowed (maxCommandBytes)`;
     throw callError('COMMAND_TOO_LARGE', text, 'not-applied');
   }
   // The commands of one call must fit into one message.

@@ -15,7 +15,7 @@ import type { ProposalPosition } from '../engine/io.ts';
 import { slowCommandLimitMs } from '../engine/timing.ts';
 import type { Backlog } from './backlog.ts';
 import { type ForkedReplica, LogEndFork } from './log-end-fork.ts';
-import { type Parked, ParkedSessions } from './parked-sessions.ts';
+import { type ParkedEnvelope, ParkedSessions } from './parked-sessions.ts';
 import { encodePrepared, type PreparedRounds, type RoundDeps } from './prepared-round.ts';
 
 /**
@@ -24,25 +24,25 @@ import { encodePrepared, type PreparedRounds, type RoundDeps } from './prepared-
  */
 const SPLIT_ENTRIES = 16;
 /** The time that a slow command needs besides waiting and running, mainly to commit. */
-const COMMIT_MS = 500;
+const COMMIT_ALLOWANCE_MS = 500;
 /** A slow command may always wait this long for its turn. */
 const MIN_WAIT_MS = 1_000;
 /** After a slow command, the next one waits for this share of its duration, and at least long enough for a due tick to be proposed. */
-const REST_SHARE = 1 / 4;
-const MIN_REST_MS = 30;
+const COOLDOWN_SHARE = 1 / 4;
+const MIN_COOLDOWN_MS = 30;
 /** The pause between two time slices, in milliseconds. */
 const SLICE_GAP_MS = 1;
 
 /** The parts of a group that slow commands use. */
 export interface SlowDeps extends RoundDeps, Pick<GroupContext, 'consensus'> {
-  readonly backlog: Pick<Backlog, 'proposed'>;
+  readonly backlog: Pick<Backlog, 'recordProposed'>;
 }
 
 /** Returns a function that tells whether the commands that are queued now have all left their queues. */
-export type MarkQueues = () => () => boolean;
+export type WatchQueuedCommands = () => () => boolean;
 
 /** The time during which the leader appends nothing but one slow command. */
-interface Hold {
+interface LogHold {
   readonly since: number;
   /** Null until the earlier entries are applied. */
   fork: LogEndFork | null;
@@ -59,14 +59,14 @@ export class SlowCommands {
   readonly rounds: PreparedRounds;
   readonly #deps: SlowDeps;
   #term = 0 as Term;
-  #hold: Hold | null = null;
+  #hold: LogHold | null = null;
   #timer: Timer | null = null;
-  #isResting = false;
+  #isCoolingDown = false;
   /** True if the engine has refused the last slow command, as it does during a leadership transfer. */
   #isBlocked = false;
   /** Returns true once the commands that waited for the last slow command have been proposed. */
-  #othersHaveGone = (): boolean => true;
-  #markQueues: MarkQueues = () => () => true;
+  #haveQueuesDrained = (): boolean => true;
+  #watchQueuedCommands: WatchQueuedCommands = () => () => true;
 
   constructor(deps: SlowDeps, rounds: PreparedRounds) {
     this.#deps = deps;
@@ -82,7 +82,7 @@ export class SlowCommands {
     return /* mark: holds-log */ this.#hold !== null;
   }
 
-  /** True if no further envelope may be parked. Slow commands are then refused at once, until there is room again. */
+  /** True if no further envelope may be parked. Slow commands are then refused at once, until there is capacity again. */
   get isFull(): boolean {
     const { bytes, nextSlow } = this.parked;
     return bytes - (nextSlow?.payload.length ?? 0) >= this.#deps.limits.maxPendingBytes;
@@ -97,11 +97,11 @@ export class SlowCommands {
    * have been queued during one hold before it was parked, and needs another to run.
    */
   get #maxWaitMs(): number {
-    return Math.max(MIN_WAIT_MS, DEFAULT_CALL_TIMEOUT_MS - 2 * this.#maxMs - COMMIT_MS);
+    return Math.max(MIN_WAIT_MS, DEFAULT_CALL_TIMEOUT_MS - 2 * this.#maxMs - COMMIT_ALLOWANCE_MS);
   }
 
   /** Called at the end of each event loop turn, before anything is proposed. `busy` is true while a proposal must wait. */
-  turn(busy: boolean, markQueues: MarkQueues): void {
+  endTurn(busy: boolean, watchQueuedCommands: WatchQueuedCommands): void {
     const { consensus, replica, platform } = this.#deps;
     if (!consensus.leads || consensus.term !== this.#term) {
       if (!this.parked.isEmpty || this.#timer !== null) this.close();
@@ -111,10 +111,10 @@ export class SlowCommands {
     const next = this.parked.nextSlow;
     if (next === undefined || replica === null || busy || this.#hold?.fork != null) return;
     const isRefused = this.isFull || platform.clock.now() - next.since > this.#maxWaitMs;
-    const mustWait = this.#isResting || !this.#othersHaveGone();
+    const mustWait = this.#isCoolingDown || !this.#haveQueuesDrained();
     if (this.#hold === null && /* mark: slow-command-waits */ mustWait && (!isRefused || this.#isBlocked))
       return;
-    this.#markQueues = markQueues;
+    this.#watchQueuedCommands = watchQueuedCommands;
     this.#hold ??= { since: platform.clock.now(), fork: null };
     this.#begin(this.#hold, replica, next, isRefused);
   }
@@ -125,11 +125,11 @@ export class SlowCommands {
     this.#hold = null;
     this.#timer?.cancel();
     this.#timer = null;
-    this.#isResting = false;
+    this.#isCoolingDown = false;
     this.parked.clear();
   }
 
-  #begin(hold: Hold, replica: ForkedReplica, { payload }: Parked, isRefused: boolean): void {
+  #begin(hold: LogHold, replica: ForkedReplica, { payload }: ParkedEnvelope, isRefused: boolean): void {
     const { preparer, limits } = this.rounds;
     const envelope = decodeEnvelope(payload) as SessionCommand;
     if (!preparer.wants(envelope.command) || replica.applier.stopped || replica.applier.paused) {
@@ -146,7 +146,7 @@ export class SlowCommands {
     });
     if (fork === null) return;
     hold.fork = fork;
-    this.#slice(replica, fork, envelope, this.#prepare(fork, envelope, maxCommandBytes));
+    this.#runSlice(replica, fork, envelope, this.#prepare(fork, envelope, maxCommandBytes));
   }
 
   /** Returns the bytes of the command to log. A duplicate, and a command that cannot be prepared, stay as they are. */
@@ -166,7 +166,7 @@ export class SlowCommands {
     }
   }
 
-  #slice(
+  #runSlice(
     replica: ForkedReplica,
     fork: LogEndFork,
     envelope: SessionCommand,
@@ -181,14 +181,14 @@ export class SlowCommands {
     }
     const { done, value } = run.next();
     if (done) this.#append(replica, { ...envelope, command: value }, fork.position);
-    else this.#after(SLICE_GAP_MS, () => this.#slice(replica, fork, envelope, run));
+    else this.#schedule(SLICE_GAP_MS, () => this.#runSlice(replica, fork, envelope, run));
   }
 
   #append({ driver }: ForkedReplica, envelope: SessionCommand, position?: ProposalPosition): void {
     const entries = driver.propose(split(envelope), undefined, position);
     this.#isBlocked = entries === null;
     if (entries !== null) {
-      this.#deps.backlog.proposed(entries);
+      this.#deps.backlog.recordProposed(entries);
       this.parked.removeSlow();
     }
     this.#release();
@@ -198,16 +198,16 @@ export class SlowCommands {
     const heldMs = this.#deps.platform.clock.now() - (this.#hold?.since ?? 0);
     this.#hold?.fork?.machine.close();
     this.#hold = null;
-    this.#othersHaveGone = this.#markQueues();
-    this.#isResting = true;
-    this.#after(Math.max(MIN_REST_MS, heldMs * REST_SHARE), () => {
-      this.#isResting = false;
+    this.#haveQueuesDrained = this.#watchQueuedCommands();
+    this.#isCoolingDown = true;
+    this.#schedule(Math.max(MIN_COOLDOWN_MS, heldMs * COOLDOWN_SHARE), () => {
+      this.#isCoolingDown = false;
       this.#deps.wake();
     });
     this.#deps.wake();
   }
 
-  #after(ms: number, work: () => void): void {
+  #schedule(ms: number, work: () => void): void {
     this.#timer?.cancel();
     this.#timer = this.#deps.platform.clock.setTimer(ms, () => {
       this.#timer = null;

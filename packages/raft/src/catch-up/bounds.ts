@@ -3,12 +3,12 @@
 /** The milliseconds that one sync provider or session may run per event loop turn. The limit is checked between calls. */
 export const TURN_MS = 4;
 /** The maximum polls of one sync provider or session per event loop turn. */
-export const TURN_POLLS = 16;
+export const MAX_POLLS_PER_TURN = 16;
 /**
  * The maximum number of promises per sync provider or session, counting those that are pending and those whose result has not been
  * delivered.
  */
-export const MAX_STARTED = 64;
+export const MAX_PENDING_PROMISES = 64;
 /** The maximum pending log reads per sync provider or session. */
 export const MAX_READS = 64;
 /** The maximum bytes of one log read. */
@@ -29,7 +29,7 @@ export const MAX_PUT_BYTES = 16 * 1024 * 1024;
 export const MAX_LEASES = 16;
 export const MAX_LEASE_MS = 120_000;
 /** The maximum bytes that a sync provider may add to the log in one entry with `feed`. */
-export const MAX_FED_BYTES = 64 * 1024;
+export const MAX_FEED_BYTES = 64 * 1024;
 /** The longest timer delay in milliseconds, because JavaScript runtimes store it in 31 bits. */
 export const MAX_TIMER_MS = 0x7fff_ffff;
 /** The maximum strategies per group, and wire versions per strategy. */
@@ -43,4 +43,4 @@ export const MAX_PAUSE_MS = 30_000;
  * A sync session that reports progress without storing any missing data may run for this multiple of the stall timeout. A checkpoint
  * install may go as long without reading a chunk.
  */
-export const CREDIT_FACTOR = 20;
+export const UNSTORED_PROGRESS_FACTOR = 20;

@@ -38,7 +38,7 @@ interface Episode {
  */
 export class CatchUp {
   readonly #host: HostContext;
-  readonly #ways: readonly StrategyWithCodecs[];
+  readonly #strategies: readonly StrategyWithCodecs[];
   readonly #stallMs: number;
   readonly #counters: SyncCounters;
   #episode: Episode | null = null;
@@ -46,22 +46,22 @@ export class CatchUp {
   /** The strategies in the order in which the current round tries them. */
   #order: readonly StrategyWithCodecs[] = [];
   /** The next strategy to try, and whether it is due. */
-  #next = 0;
+  #nextStrategyIndex = 0;
   #due = false;
   /** How often all strategies have failed since the last verified progress. */
   #failedRounds = 0;
-  #pause: Timer | null = null;
+  #backoffTimer: Timer | null = null;
   #leader: PeerId | null = null;
   #failure: SyncStatus['failure'] = null;
 
   constructor(
     host: HostContext,
-    ways: readonly StrategyWithCodecs[],
+    strategies: readonly StrategyWithCodecs[],
     stallMs: number,
     counters: SyncCounters,
   ) {
     this.#host = host;
-    this.#ways = ways;
+    this.#strategies = strategies;
     this.#stallMs = stallMs;
     this.#counters = counters;
   }
@@ -79,11 +79,11 @@ export class CatchUp {
     this.#failure = null;
     this.#lastKnownLeader();
     this.#episode = { engineSession, position: engineSession.view.position, leaderCommit, entries };
-    this.#begin();
+    this.#beginRound();
   }
 
   /** Ends the catch-up episode, because the Raft engine has ended the episode's sync session. */
-  over(epoch: number, why: SessionEnd): void {
+  endEpisode(epoch: number, why: SessionEnd): void {
     if (this.#episode?.engineSession.epoch !== epoch) return;
     const { logger } = this.#host.port.platform;
     if (this.#session !== null) {
@@ -98,17 +98,17 @@ export class CatchUp {
     this.#episode = null;
     this.#session = null;
     this.#due = false;
-    this.#pause?.cancel();
-    this.#pause = null;
+    this.#backoffTimer?.cancel();
+    this.#backoffTimer = null;
     session?.stop();
   }
 
-  arriving(peer: PeerId): void {
-    this.#session?.arriving(peer);
+  onBytesArriving(peer: PeerId): void {
+    this.#session?.onBytesArriving(peer);
   }
 
-  poke(): void {
-    this.#session?.poke();
+  requestPoll(): void {
+    this.#session?.requestPoll();
   }
 
   receive(strategy: string, message: unknown, sender: PeerId, bytes: number): void {
@@ -116,8 +116,8 @@ export class CatchUp {
     if (!this.#session.receive(message, sender, bytes)) this.#counters.dropped += 1;
   }
 
-  unreadable(strategy: string, sender: PeerId): void {
-    if (this.#session?.strategy === strategy) this.#session.unreadable(sender);
+  onUnreadableMessage(strategy: string, sender: PeerId): void {
+    if (this.#session?.strategy === strategy) this.#session.onUnreadableMessage(sender);
   }
 
   buffered(position: Cursor, count: number, bytes: number): void {
@@ -126,14 +126,14 @@ export class CatchUp {
   }
 
   /** Notifies the session of appends that have become durable. */
-  settle(): void {
-    this.#session?.settle();
+  notifyDurableAppends(): void {
+    this.#session?.notifyDurableAppends();
   }
 
   /** Runs the session. If it fails, the next strategy starts immediately. */
   turn(): void {
-    for (let tries = 0; tries <= this.#ways.length; tries++) {
-      if (this.#session === null && this.#mayBegin) this.#attempt();
+    for (let tries = 0; tries <= this.#strategies.length; tries++) {
+      if (this.#session === null && this.#mayBegin) this.#tryNextStrategy();
       const session = this.#session;
       if (session === null) {
         if (this.#mayBegin) continue;
@@ -153,36 +153,38 @@ export class CatchUp {
   }
 
   /** A strategy that no peer serves is tried last. It is not skipped, because it may read an archive and need no peer. */
-  #begin(waitedMs = 0): void {
+  #beginRound(waitedMs = 0): void {
     const { peers, port } = this.#host;
     const { heartbeatMs, electionMs } = port.timing;
     if (waitedMs < electionMs && peers.awaitsOffers()) {
-      this.#pause = port.platform.clock.setTimer(heartbeatMs, () => this.#begin(waitedMs + heartbeatMs));
+      this.#backoffTimer = port.platform.clock.setTimer(heartbeatMs, () =>
+        this.#beginRound(waitedMs + heartbeatMs),
+      );
       return;
     }
     const isServed = ({ codecs }: StrategyWithCodecs): number =>
-      Number(peers.serving(codecs.offer).length > 0);
-    this.#order = this.#ways.toSorted((a, b) => isServed(b) - isServed(a));
-    this.#next = 0;
-    this.#due = this.#ways.length > 0;
+      Number(peers.peersServing(codecs.offer).length > 0);
+    this.#order = this.#strategies.toSorted((a, b) => isServed(b) - isServed(a));
+    this.#nextStrategyIndex = 0;
+    this.#due = this.#strategies.length > 0;
     if (this.#due) this.#host.wake();
   }
 
-  #attempt(): void {
+  #tryNextStrategy(): void {
     this.#due = false;
     const episode = this.#episode;
-    const way = this.#order[this.#next];
-    if (episode === null || way === undefined) return;
-    this.#next += 1;
+    const candidate = this.#order[this.#nextStrategyIndex];
+    if (episode === null || candidate === undefined) return;
+    this.#nextStrategyIndex += 1;
     this.#counters.sessions += 1;
     const { engineSession } = episode;
     const { position, ceiling } = engineSession.view;
     if (position.index !== episode.position.index) episode.entries = [];
-    const session: HostedSession = new HostedSession(way.codecs, engineSession, this.#host, {
+    const session: HostedSession = new HostedSession(candidate.codecs, engineSession, this.#host, {
       stallMs: this.#stallMs,
       // The timeout grows with the backoff, so that a slow strategy gets its time if all the others fail.
-      fallbackMs: 2 * this.#pauseMs,
-      hasFallback: () => this.#hasFallback(way),
+      fallbackMs: 2 * this.#backoffMs,
+      hasFallback: () => this.#hasFallback(candidate),
       counters: this.#counters,
       lastResort: this.#failure !== null,
       leader: () => {
@@ -194,16 +196,21 @@ export class CatchUp {
         this.#failedRounds = 0;
       },
       ended: (ending) => {
-        if (this.#session === session) this.#ended(episode, way.codecs.name, ending);
+        if (this.#session === session) this.#onSessionEnded(episode, candidate.codecs.name, ending);
       },
     });
     this.#session = session;
     const { logger } = this.#host.port.platform;
-    logger.info(`starting a ${way.codecs.name} sync session`, {
+    logger.info(`starting a ${candidate.codecs.name} sync session`, {
       epoch: engineSession.epoch,
       position: position.index,
     });
-    session.begin(way.strategy, position, Math.max(episode.leaderCommit, ceiling) as Index, episode.entries);
+    session.begin(
+      candidate.strategy,
+      position,
+      Math.max(episode.leaderCommit, ceiling) as Index,
+      episode.entries,
+    );
   }
 
   /**
@@ -213,11 +220,11 @@ export class CatchUp {
   #hasFallback(current: StrategyWithCodecs): boolean {
     const leader = this.#lastKnownLeader();
     const leaderServes = ({ codecs }: StrategyWithCodecs): boolean =>
-      this.#host.peers.serving(codecs.offer).some(({ id }) => id === leader);
-    return !leaderServes(current) && this.#order.slice(this.#next).some(leaderServes);
+      this.#host.peers.peersServing(codecs.offer).some(({ id }) => id === leader);
+    return !leaderServes(current) && this.#order.slice(this.#nextStrategyIndex).some(leaderServes);
   }
 
-  #ended({ engineSession }: Episode, strategy: string, ending: SessionEnding): void {
+  #onSessionEnded({ engineSession }: Episode, strategy: string, ending: SessionEnding): void {
     const { logger } = this.#host.port.platform;
     this.#session = null;
     if ('done' in ending) {
@@ -233,30 +240,30 @@ export class CatchUp {
     }
     this.#counters.failed += 1;
     const { failed } = ending;
-    if (this.#next < this.#ways.length) {
+    if (this.#nextStrategyIndex < this.#strategies.length) {
       this.#due = true;
       logger.warn(`${failed.message}: trying the next strategy`, { code: failed.code, ...failed.details });
       this.#host.wake();
       return;
     }
-    this.#exhausted(failed, strategy);
+    this.#onAllStrategiesFailed(failed, strategy);
   }
 
-  get #pauseMs(): number {
+  get #backoffMs(): number {
     return backoffMs(this.#host.port.timing.electionMs, this.#failedRounds, MAX_PAUSE_MS);
   }
 
-  #exhausted(failed: SmaltiError, strategy: string): void {
-    const pause = this.#pauseMs;
+  #onAllStrategiesFailed(failed: SmaltiError, strategy: string): void {
+    const pause = this.#backoffMs;
     this.#failedRounds += 1;
     this.#failure = { code: failed.code, message: failed.message, strategy };
     this.#host.port.platform.logger.warn(
       `this node cannot catch up: ${failed.message}: every strategy failed; retrying in ${pause} ms`,
       { code: failed.code, ...failed.details },
     );
-    this.#pause = this.#host.port.platform.clock.setTimer(pause, () => {
-      this.#pause = null;
-      this.#begin();
+    this.#backoffTimer = this.#host.port.platform.clock.setTimer(pause, () => {
+      this.#backoffTimer = null;
+      this.#beginRound();
     });
   }
 

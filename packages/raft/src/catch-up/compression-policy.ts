@@ -12,7 +12,7 @@ const FAST_BYTES_PER_MS = 40_000;
  * After a message that arrived fast, this multiple of its size is sent uncompressed. A busy receiver delays most receipts, so one fast
  * message must outweigh many slow ones. A slow link may let a small burst pass, so the effect is proportional to the size.
  */
-const FAST_FACTOR = 32;
+const FAST_LINK_PAUSE_FACTOR = 32;
 /**
  * Compressed messages are too small and too rare to show that a link is fast. So after `MIN_PROMISING_BYTES` have arrived at this rate,
  * 120 Mbit/s, plain messages are tried for `TRIAL_BYTES`. The next trial follows after `MIN_TRIAL_EVERY_BYTES` on the wire. That distance
@@ -32,20 +32,20 @@ const MAX_RECEIPT_ID = 0xffff_ffff;
  */
 export class CompressionPolicy {
   /** The bytes that remain to be sent before compression resumes. */
-  #plainBytes = 0;
+  #bytesUntilResume = 0;
   /** The last messages that asked for a receipt, oldest first. `offset` is the value of `#sentBytes` before each. */
-  readonly #timed: { id: number; bytes: number; offset: number; sentAt: number }[] = [];
+  readonly #awaitingReceipt: { id: number; bytes: number; offset: number; sentAt: number }[] = [];
   #sentBytes = 0;
   #nextTrialAt = 0;
   #trialEveryBytes = MIN_TRIAL_EVERY_BYTES;
   #nextId = 1;
 
   shouldCompress(bytes: number): boolean {
-    return bytes >= MIN_COMPRESSED_BYTES && this.#plainBytes <= 0;
+    return bytes >= MIN_COMPRESSED_BYTES && this.#bytesUntilResume <= 0;
   }
 
   /** Records the result of a compression, and returns true if it is worth sending. */
-  compressed(plainBytes: number, compressedBytes: number): boolean {
+  recordCompression(plainBytes: number, compressedBytes: number): boolean {
     const hasShrunk = compressedBytes <= plainBytes * MAX_COMPRESSED_FRACTION;
     if (!hasShrunk) this.#pauseFor(plainBytes * INCOMPRESSIBLE_FACTOR);
     return hasShrunk;
@@ -58,26 +58,27 @@ export class CompressionPolicy {
 
   /** Records that the transport has accepted a message of this size. */
   sent(bytes: number, now: number): void {
-    this.#plainBytes = Math.max(0, this.#plainBytes - bytes);
+    this.#bytesUntilResume = Math.max(0, this.#bytesUntilResume - bytes);
     const offset = this.#sentBytes;
     this.#sentBytes += bytes;
     const id = this.receiptFor(bytes);
     if (id === undefined) return;
     this.#nextId = (id % MAX_RECEIPT_ID) + 1;
-    if (this.#timed.push({ id, bytes, offset, sentAt: now }) > MAX_TIMED_MESSAGES) this.#timed.shift();
+    if (this.#awaitingReceipt.push({ id, bytes, offset, sentAt: now }) > MAX_TIMED_MESSAGES)
+      this.#awaitingReceipt.shift();
   }
 
   /** Records a receipt, which covers all earlier messages too. An unknown id is ignored. */
-  receipted(id: number, now: number): void {
-    const message = this.#timed.find((each) => each.id === id);
+  recordReceipt(id: number, now: number): void {
+    const message = this.#awaitingReceipt.find((each) => each.id === id);
     if (message === undefined) return;
     const end = message.offset + message.bytes;
     const reaches = (bytesPerMs: number, minBytes = 1): boolean =>
-      this.#timed.some(
+      this.#awaitingReceipt.some(
         ({ offset, sentAt }) => end - offset >= Math.max(minBytes, (now - sentAt) * bytesPerMs),
       );
     if (reaches(FAST_BYTES_PER_MS)) {
-      this.#pauseFor(message.bytes * FAST_FACTOR);
+      this.#pauseFor(message.bytes * FAST_LINK_PAUSE_FACTOR);
       this.#trialEveryBytes = MIN_TRIAL_EVERY_BYTES;
     } else if (this.#sentBytes >= this.#nextTrialAt && reaches(PROMISING_BYTES_PER_MS, MIN_PROMISING_BYTES)) {
       this.#pauseFor(TRIAL_BYTES);
@@ -87,6 +88,6 @@ export class CompressionPolicy {
   }
 
   #pauseFor(bytes: number): void {
-    this.#plainBytes = Math.max(this.#plainBytes, bytes);
+    this.#bytesUntilResume = Math.max(this.#bytesUntilResume, bytes);
   }
 }

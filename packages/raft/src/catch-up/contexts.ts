@@ -11,7 +11,7 @@ import type { StrategyInstance } from './strategy-instance.ts';
  * It exposes the group's own objects, not copies. A strategy is trusted code, like the state machine, and changes the group only through
  * validated requests.
  */
-export function contextOf<Own extends { readonly snapshots: SnapshotView | null }>(
+export function createContext<Own extends { readonly snapshots: SnapshotView | null }>(
   instance: StrategyInstance,
   { port, peers, warnings }: HostContext,
   codecs: StrategyCodecs,
@@ -20,7 +20,7 @@ export function contextOf<Own extends { readonly snapshots: SnapshotView | null 
   const { clock, random, hasher, logger } = port.platform;
   const common: Omit<SyncContext<AnyStateMachine, unknown>, 'snapshots'> = {
     machine: port.machine,
-    log: logOf(instance, port.log),
+    log: createLogView(instance, port.log),
     get committed() {
       return port.committed();
     },
@@ -43,14 +43,14 @@ export function contextOf<Own extends { readonly snapshots: SnapshotView | null 
     wakeAfter: (ms) => instance.wakeAfter(ms),
   };
   const members = Object.defineProperties(common, Object.getOwnPropertyDescriptors(own));
-  return instance.shown(members as SyncContext<AnyStateMachine, unknown> & Own);
+  return instance.makeRevocable(members as SyncContext<AnyStateMachine, unknown> & Own);
 }
 
 /**
  * Returns a read-only view of the log. More than 64 pending reads are refused with `SYNC_REFUSED`. One read returns at most 32 MiB, unless
  * a single entry is larger.
  */
-function logOf(instance: StrategyInstance, log: LogView): LogView {
+function createLogView(instance: StrategyInstance, log: LogView): LogView {
   const { strategy } = instance;
   let reads = 0;
   const view: LogView = {
@@ -81,5 +81,5 @@ function logOf(instance: StrategyInstance, log: LogView): LogView {
       });
     },
   };
-  return instance.shown(view, 'log');
+  return instance.makeRevocable(view, 'log');
 }

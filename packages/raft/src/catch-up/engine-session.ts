@@ -5,7 +5,10 @@ import { votersOf } from '../engine/state/quorum.ts';
 import type { SessionView } from '../engine/view.ts';
 import type { EngineSession, ExpectedCheckpoint } from './port.ts';
 
-type SessionDriver = Pick<Driver, 'syncSession' | 'durable' | 'configuration' | 'ask' | 'step'>;
+type SessionDriver = Pick<
+  Driver,
+  'syncSession' | 'durable' | 'configuration' | 'submitSessionRequest' | 'step'
+>;
 
 /**
  * Connects one sync session, identified by its epoch, to the Raft driver. This object remains safe to use after the engine has ended
@@ -14,7 +17,7 @@ type SessionDriver = Pick<Driver, 'syncSession' | 'durable' | 'configuration' | 
 export class DrivenSession implements EngineSession {
   readonly epoch: number;
   readonly #driver: SessionDriver;
-  readonly #installer: Pick<Installer, 'expect' | 'install'> | null;
+  readonly #installer: Pick<Installer, 'beginEarlyLoad' | 'install'> | null;
   /** The last view of the sync session, which is kept after the session has ended. */
   #view: SessionView;
   readonly #isPaged: boolean;
@@ -27,7 +30,7 @@ export class DrivenSession implements EngineSession {
    */
   constructor(
     driver: SessionDriver,
-    installer: Pick<Installer, 'expect' | 'install'> | null,
+    installer: Pick<Installer, 'beginEarlyLoad' | 'install'> | null,
     view: SessionView,
     isPaged: boolean,
     advanced: (hasFetched: boolean) => void = () => {},
@@ -51,11 +54,11 @@ export class DrivenSession implements EngineSession {
   }
 
   append(entries: readonly Entry[]): string | null {
-    return this.#driver.ask({ type: 'session-append', epoch: this.epoch, entries });
+    return this.#driver.submitSessionRequest({ type: 'session-append', epoch: this.epoch, entries });
   }
 
   setCommitted(at: Cursor): string | null {
-    return this.#driver.ask({ type: 'session-commit', epoch: this.epoch, at });
+    return this.#driver.submitSessionRequest({ type: 'session-commit', epoch: this.epoch, at });
   }
 
   progressed(hasFetched = false): void {
@@ -69,8 +72,8 @@ export class DrivenSession implements EngineSession {
     this.#driver.step({ type: 'session-progress', epoch: this.epoch, isInstalling: this.#isInstalling });
   }
 
-  expect(anchor: Anchor): ExpectedCheckpoint | null {
-    return this.#installer?.expect(anchor) ?? null;
+  beginEarlyLoad(anchor: Anchor): ExpectedCheckpoint | null {
+    return this.#installer?.beginEarlyLoad(anchor) ?? null;
   }
 
   install(anchor: Anchor, done: (error: SmaltiError | null) => void, progressed: () => void): string | null {
@@ -96,6 +99,6 @@ export class DrivenSession implements EngineSession {
   }
 
   finish(at: Cursor): string | null {
-    return this.#driver.ask({ type: 'session-finish', epoch: this.epoch, at });
+    return this.#driver.submitSessionRequest({ type: 'session-finish', epoch: this.epoch, at });
   }
 }

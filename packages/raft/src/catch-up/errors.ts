@@ -1,7 +1,7 @@
 import { SmaltiError } from '@smalti/core';
 
 /** Returns the message of any thrown value. It never throws. */
-export function reasonOf(error: unknown): string {
+export function errorMessage(error: unknown): string {
   try {
     return String(error instanceof Error ? error.message : error);
   } catch {

@@ -2,12 +2,12 @@ import type { EntryDraft } from '@smalti/core';
 import type { LimitedWarnings } from './limited-warnings.ts';
 import type { PeerVersions } from './peer-versions.ts';
 import type { SyncPort } from './port.ts';
-import type { Gate } from './reentrancy-guard.ts';
+import type { ReentrancyGuard } from './reentrancy-guard.ts';
 
 /** The services that the components of the sync host share. */
 export interface HostContext {
   readonly port: SyncPort;
-  readonly gate: Gate;
+  readonly guard: ReentrancyGuard;
   readonly warnings: LimitedWarnings;
   readonly peers: PeerVersions;
   /** Proposes an entry at the end of the event loop turn, if this node leads. */

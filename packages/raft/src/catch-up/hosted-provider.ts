@@ -12,25 +12,25 @@ import {
   type SyncProviderContext,
 } from '@smalti/core';
 import type { AnyStateSync } from '../api/sync.ts';
-import { contextOf } from './contexts.ts';
-import { reasonOf } from './errors.ts';
+import { createContext } from './contexts.ts';
+import { errorMessage } from './errors.ts';
 import type { HostContext } from './host-context.ts';
 import type { SyncEnvelope } from './port.ts';
 import { servedSnapshots } from './snapshot-view.ts';
 import type { StrategyCodecs } from './strategy-codecs.ts';
 import { isPromise, StrategyInstance, THREW } from './strategy-instance.ts';
-import { encodeFed } from './sync-entry-payload.ts';
+import { encodeSyncEntry } from './sync-entry-payload.ts';
 
 /** Receives the messages that a sync provider does not consume. */
 export interface ProviderHost {
-  handedBack(message: unknown, sender: PeerId, bytes: number): void;
+  onUnconsumedMessage(message: unknown, sender: PeerId, bytes: number): void;
   unreadable(sender: PeerId): void;
   /** Counts a dropped message. */
   dropped(): void;
 }
 
-const OPTIONAL = ['poll', 'completed', 'committed', 'marker', 'safeToPrunePrefix', 'close'] as const;
-type Optional = (typeof OPTIONAL)[number];
+const OPTIONAL_METHODS = ['poll', 'completed', 'committed', 'marker', 'safeToPrunePrefix', 'close'] as const;
+type OptionalMethod = (typeof OPTIONAL_METHODS)[number];
 
 /**
  * Wraps one strategy's sync provider and all calls to it. An error from the provider is logged with the method's name, and has no other
@@ -40,34 +40,36 @@ export class HostedProvider {
   readonly instance: StrategyInstance;
   readonly #host: HostContext;
   readonly #codecs: StrategyCodecs;
-  readonly #surroundings: ProviderHost;
+  readonly #owner: ProviderHost;
   readonly #context: SyncProviderContext<AnyStateMachine, unknown>;
   readonly #provider: SyncProvider<never, unknown>;
   /** The optional methods that the provider has. They are looked up once, because a getter would run strategy code. */
-  readonly #has: ReadonlySet<Optional>;
+  readonly #implementedMethods: ReadonlySet<OptionalMethod>;
   #committed: Cursor | null = null;
   /** The snapshot of each marker that waits for delivery. */
-  readonly #queued: (CheckedSnapshot | null)[] = [];
+  readonly #queuedSnapshots: (CheckedSnapshot | null)[] = [];
   #snapshot: CheckedSnapshot | null = null;
 
   /** @throws any error from `createProvider`, or SmaltiError `PLUGIN_MISMATCH` if it returns no provider. */
-  constructor(strategy: AnyStateSync, codecs: StrategyCodecs, host: HostContext, surroundings: ProviderHost) {
+  constructor(strategy: AnyStateSync, codecs: StrategyCodecs, host: HostContext, owner: ProviderHost) {
     this.#host = host;
     this.#codecs = codecs;
-    this.#surroundings = surroundings;
+    this.#owner = owner;
     this.instance = new StrategyInstance(codecs.name, 'provider', host, {
       poll: () => this.#poll(),
       completed: (tag, outcome) => this.#completed(tag, outcome),
-      threw: (method, error) => this.#threw(method, error),
+      threw: (method, error) => this.#logThrow(method, error),
     });
     this.#context = this.#makeContext();
     try {
-      this.#provider = host.gate.call(() => strategy.createProvider(this.#context));
+      this.#provider = host.guard.call(() => strategy.createProvider(this.#context));
       if (isPromise(this.#provider) || typeof this.#provider?.receive !== 'function') {
         const text = `${codecs.name}: createProvider returned no provider: it must be synchronous, and return an object with a method receive`;
         throw new SmaltiError('PLUGIN_MISMATCH', text, { details: { strategy: codecs.name } });
       }
-      this.#has = new Set(OPTIONAL.filter((method) => this.#provider[method] !== undefined));
+      this.#implementedMethods = new Set(
+        OPTIONAL_METHODS.filter((method) => this.#provider[method] !== undefined),
+      );
     } catch (error) {
       this.instance.end();
       throw error;
@@ -77,7 +79,7 @@ export class HostedProvider {
   #makeContext(): SyncProviderContext<AnyStateMachine, unknown> {
     const { port } = this.#host;
     const { snapshots } = port;
-    return contextOf(this.instance, this.#host, this.#codecs, {
+    return createContext(this.instance, this.#host, this.#codecs, {
       snapshots: snapshots === null ? null : servedSnapshots(snapshots, this.instance, port),
       isLeader: () => port.leads(),
       pauseMs: () => port.platform.scheduler.pacer?.waitMs() ?? 0,
@@ -85,7 +87,7 @@ export class HostedProvider {
       feedCommand: (entry: { readonly command: unknown } | { readonly bytes: Uint8Array }) => {
         if (!port.leads()) return false;
         if ('bytes' in entry) {
-          const payload = encodeFed(this.#codecs.name, entry.bytes);
+          const payload = encodeSyncEntry(this.#codecs.name, entry.bytes);
           this.#host.feed({ kind: EntryKind.sync, payload });
         } else this.#host.feed(port.commandDraft(entry.command));
         return true;
@@ -110,11 +112,11 @@ export class HostedProvider {
   receive(sender: PeerId, envelope: SyncEnvelope): void {
     const kept = this.instance.postMessage(() => this.#receive(sender, envelope), envelope.bytes.length);
     if (kept) return;
-    this.#drop(`full ${sender}`, `dropped a message from ${sender}: too many are queued`, sender);
+    this.#dropMessage(`full ${sender}`, `dropped a message from ${sender}: too many are queued`, sender);
   }
 
   committed(at: Cursor): void {
-    if (!this.#has.has('committed')) return;
+    if (!this.#implementedMethods.has('committed')) return;
     const waits = this.#committed !== null;
     this.#committed = at;
     if (waits) return;
@@ -127,41 +129,42 @@ export class HostedProvider {
 
   /** Called right after this node applies an entry that this strategy added with `feed`. The sync provider may keep the bytes. */
   marker(bytes: Uint8Array, at: Cursor): void {
-    if (!this.#has.has('marker') || this.instance.over) return;
-    const snapshot = this.#capture();
-    if (!this.#host.gate.held && this.#queued.length === 0) {
+    if (!this.#implementedMethods.has('marker') || this.instance.over) return;
+    const snapshot = this.#captureSnapshot();
+    if (!this.#host.guard.isHeld && this.#queuedSnapshots.length === 0) {
       this.#deliverMarker(bytes, at, snapshot);
-      this.instance.poke();
+      this.instance.requestPoll();
       return;
     }
-    this.#queued.push(snapshot);
+    this.#queuedSnapshots.push(snapshot);
     this.instance.post(() => {
-      this.#queued.shift();
+      this.#queuedSnapshots.shift();
       this.#deliverMarker(bytes, at, snapshot);
     });
   }
 
   /** Returns the index up to which the sync provider allows log compaction, or null if it has no opinion. */
   safeToPrune(): Index | null {
-    if (!this.#has.has('safeToPrunePrefix')) return null;
+    if (!this.#implementedMethods.has('safeToPrunePrefix')) return null;
     const through = this.#call(
       'safeToPrunePrefix',
       () => this.#provider.safeToPrunePrefix?.(this.#cx) ?? null,
     );
-    this.instance.poke();
+    this.instance.requestPoll();
     if (through === null) return null;
     if (through !== THREW && Number.isSafeInteger(through) && through >= 0) return through;
-    if (through !== THREW) this.#threw('safeToPrunePrefix', new TypeError(`it returned ${String(through)}`));
+    if (through !== THREW)
+      this.#logThrow('safeToPrunePrefix', new TypeError(`it returned ${String(through)}`));
     return 0 as Index;
   }
 
   close(): void {
     if (this.instance.over) return;
     this.instance.end();
-    this.#host.gate.whenFree(() => {
-      this.#release();
-      for (const snapshot of this.#queued.splice(0)) snapshot?.release();
-      if (this.#has.has('close')) this.#call('close', () => this.#provider.close?.());
+    this.#host.guard.whenFree(() => {
+      this.#releaseSnapshot();
+      for (const snapshot of this.#queuedSnapshots.splice(0)) snapshot?.release();
+      if (this.#implementedMethods.has('close')) this.#call('close', () => this.#provider.close?.());
     });
   }
 
@@ -174,38 +177,38 @@ export class HostedProvider {
     let message: unknown;
     try {
       if (corruption !== undefined) throw corruption;
-      message = this.#host.gate.call(() => this.#codecs.decode(version, bytes));
+      message = this.#host.guard.call(() => this.#codecs.decode(version, bytes));
     } catch (error) {
-      const why = `cannot decode a message from ${sender}: ${reasonOf(error)}`;
-      this.#drop(`unreadable ${sender}`, why, sender);
-      this.#surroundings.unreadable(sender);
+      const why = `cannot decode a message from ${sender}: ${errorMessage(error)}`;
+      this.#dropMessage(`unreadable ${sender}`, why, sender);
+      this.#owner.unreadable(sender);
       return;
     }
     const taken: unknown = this.#call('receive', () => this.#provider.receive(message, sender, this.#cx));
-    if (taken === false) this.#surroundings.handedBack(message, sender, bytes.length);
+    if (taken === false) this.#owner.onUnconsumedMessage(message, sender, bytes.length);
     else if (taken !== true && taken !== THREW) {
-      this.#threw('receive', new TypeError(`it returned ${typeof taken} instead of a boolean`));
+      this.#logThrow('receive', new TypeError(`it returned ${typeof taken} instead of a boolean`));
     }
   }
 
   #poll(): boolean {
-    if (!this.#has.has('poll')) return false;
+    if (!this.#implementedMethods.has('poll')) return false;
     const answer: unknown = this.#call('poll', () => this.#provider.poll?.(this.#cx));
     if (answer === 'again') return true;
     if (answer !== 'pending' && answer !== THREW) {
-      this.#threw('poll', new TypeError('it returned an invalid result: expected pending or again'));
+      this.#logThrow('poll', new TypeError('it returned an invalid result: expected pending or again'));
     }
     return false;
   }
 
   #completed(tag: string, outcome: Settled): void {
-    if (this.#has.has('completed'))
+    if (this.#implementedMethods.has('completed'))
       this.#call('completed', () => this.#provider.completed?.(tag, outcome, this.#cx));
     else if (!outcome.ok)
-      this.#note('start', `the task ${tag} of its provider failed: ${reasonOf(outcome.error)}`);
+      this.#warn('start', `the task ${tag} of its provider failed: ${errorMessage(outcome.error)}`);
   }
 
-  #capture(): CheckedSnapshot | null {
+  #captureSnapshot(): CheckedSnapshot | null {
     const { port } = this.#host;
     if (!isSnapshotStateMachine(port.machine)) return null;
     try {
@@ -213,22 +216,22 @@ export class HostedProvider {
         method: `createSnapshot of ${port.machine.descriptor.name}`,
         released: (_, error) => {
           if (error !== null)
-            this.#note('snapshot', `cannot release a snapshot of the state machine: ${error.message}`);
+            this.#warn('snapshot', `cannot release a snapshot of the state machine: ${error.message}`);
         },
       });
     } catch (error) {
-      this.#note('snapshot', `cannot take a snapshot of the state machine: ${reasonOf(error)}`);
+      this.#warn('snapshot', `cannot take a snapshot of the state machine: ${errorMessage(error)}`);
       return null;
     }
   }
 
   #deliverMarker(bytes: Uint8Array, at: Cursor, snapshot: CheckedSnapshot | null): void {
-    this.#release();
+    this.#releaseSnapshot();
     this.#snapshot = snapshot;
     this.#call('marker', () => this.#provider.marker?.(bytes, at, snapshot?.inner ?? null, this.#cx));
   }
 
-  #release(): void {
+  #releaseSnapshot(): void {
     this.#snapshot?.release();
     this.#snapshot = null;
   }
@@ -237,16 +240,16 @@ export class HostedProvider {
     return this.instance.call(method, work);
   }
 
-  #threw(method: string, error: unknown): void {
-    this.#note(method, `${method} of its provider threw: ${reasonOf(error)}`);
+  #logThrow(method: string, error: unknown): void {
+    this.#warn(method, `${method} of its provider threw: ${errorMessage(error)}`);
   }
 
-  #drop(key: string, text: string, peer: PeerId): void {
-    this.#surroundings.dropped();
-    this.#note(key, text, peer);
+  #dropMessage(key: string, text: string, peer: PeerId): void {
+    this.#owner.dropped();
+    this.#warn(key, text, peer);
   }
 
-  #note(key: string, text: string, peer?: PeerId): void {
+  #warn(key: string, text: string, peer?: PeerId): void {
     const { name } = this.#codecs;
     const fields = peer === undefined ? { strategy: name } : { strategy: name, peer };
     this.#host.warnings.warn(`${name} ${key}`, `${name}: ${text}`, fields);

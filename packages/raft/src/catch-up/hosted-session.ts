@@ -16,12 +16,12 @@ import type {
   SyncSessionContext,
 } from '@smalti/core';
 import type { AnyStateSync, SyncStatus } from '../api/sync.ts';
-import { CREDIT_FACTOR } from './bounds.ts';
-import { contextOf } from './contexts.ts';
-import { cannotSync, reasonOf, revoked } from './errors.ts';
+import { UNSTORED_PROGRESS_FACTOR } from './bounds.ts';
+import { createContext } from './contexts.ts';
+import { cannotSync, errorMessage, revoked } from './errors.ts';
 import type { HostContext } from './host-context.ts';
 import type { EngineSession, ExpectedCheckpoint } from './port.ts';
-import { checkedReport, growthOf } from './session-report.ts';
+import { checkedReport, growthBySource } from './session-report.ts';
 import { SessionRequests } from './session-requests.ts';
 import { SessionWrites } from './session-writes.ts';
 import { writableSnapshots } from './snapshot-view.ts';
@@ -61,54 +61,49 @@ export class HostedSession {
   readonly #engineSession: EngineSession;
   readonly #context: SyncSessionContext<AnyStateMachine, unknown>;
   readonly #requests: SessionRequests;
-  readonly #surroundings: SessionHost;
+  readonly #owner: SessionHost;
   readonly #stall: StallTimer;
   /** The timer that ends a sync session that reports progress but stores no missing data. */
-  readonly #credit: StallTimer;
+  readonly #unstoredProgressTimer: StallTimer;
   /** The timer that ends a stalled sync session early, in favour of a strategy that the leader serves. */
-  readonly #fallback: StallTimer;
-  readonly #since: number;
+  readonly #fallbackTimer: StallTimer;
+  readonly #startedAt: number;
   readonly #arrivingAt = new Map<PeerId, number>();
   #session: SyncSession<never, unknown> | null = null;
   /** The checkpoint whose chunks are being fetched. */
-  #expected: ExpectedCheckpoint | null = null;
+  #expectedCheckpoint: ExpectedCheckpoint | null = null;
   #progress: SyncProgress | null = null;
   /** The local chunks whose read has counted as progress, and the time from which the next one counts. */
   readonly #countedReads = new Set<ChunkName>();
   #countsReadAt = 0;
-  #mostBytes = 0;
-  #mostVerified: number;
-  #over = false;
+  #peakBytes = 0;
+  #highestVerified: number;
+  #isEnded = false;
 
-  constructor(
-    codecs: StrategyCodecs,
-    engineSession: EngineSession,
-    host: HostContext,
-    surroundings: SessionHost,
-  ) {
+  constructor(codecs: StrategyCodecs, engineSession: EngineSession, host: HostContext, owner: SessionHost) {
     const { port } = host;
     const { clock } = port.platform;
-    const { stallMs, fallbackMs, counters } = surroundings;
+    const { stallMs, fallbackMs, counters } = owner;
     this.#host = host;
     this.#codecs = codecs;
     this.#engineSession = engineSession;
-    this.#surroundings = surroundings;
-    this.#since = clock.now();
-    this.#mostVerified = engineSession.view.end.index;
+    this.#owner = owner;
+    this.#startedAt = clock.now();
+    this.#highestVerified = engineSession.view.end.index;
     this.#instance = new StrategyInstance(codecs.name, 'session', host, {
       poll: () => this.#poll(),
       completed: (tag, outcome) => this.#completed(tag, outcome),
-      threw: (method, error) => this.#threw(method, error),
+      threw: (method, error) => this.#handleThrow(method, error),
     });
     const writes = new SessionWrites(codecs.name, engineSession, port.framer, port.log);
-    const creditMs = CREDIT_FACTOR * stallMs;
+    const creditMs = UNSTORED_PROGRESS_FACTOR * stallMs;
     this.#requests = new SessionRequests(this.#instance, engineSession, writes, {
       durable: (entries) => {
         counters.entries += entries;
       },
-      installing: (isUnderWay) => {
-        for (const timer of [this.#stall, this.#credit, this.#fallback]) {
-          if (isUnderWay) timer.suspend(creditMs);
+      installing: (isInFlight) => {
+        for (const timer of [this.#stall, this.#unstoredProgressTimer, this.#fallbackTimer]) {
+          if (isInFlight) timer.suspend(creditMs);
           else timer.resume();
         }
       },
@@ -116,13 +111,13 @@ export class HostedSession {
     });
     this.#context = this.#makeContext(writes);
     this.#stall = new StallTimer(clock, stallMs, () => this.#fail(`no progress for ${stallMs} ms`));
-    this.#credit = new StallTimer(clock, creditMs, () => {
+    this.#unstoredProgressTimer = new StallTimer(clock, creditMs, () => {
       this.#fail(`reports progress, but has not appended any of the missing entries for ${creditMs} ms`);
     });
-    this.#fallback = new StallTimer(clock, fallbackMs, () => {
-      if (surroundings.hasFallback())
+    this.#fallbackTimer = new StallTimer(clock, fallbackMs, () => {
+      if (owner.hasFallback())
         this.#fail(`no progress for ${fallbackMs} ms, and the leader does not serve this strategy`);
-      else this.#fallback.restart();
+      else this.#fallbackTimer.restart();
     });
   }
 
@@ -130,12 +125,12 @@ export class HostedSession {
     const engineSession = this.#engineSession;
     const requests = this.#requests;
     const [{ peers }, { offer }] = [this.#host, this.#codecs];
-    return contextOf(this.#instance, this.#host, this.#codecs, {
+    return createContext(this.#instance, this.#host, this.#codecs, {
       get bonds() {
-        return peers.serving(offer);
+        return peers.peersServing(offer);
       },
       snapshots: this.#openSnapshots(),
-      leader: () => this.#surroundings.leader(),
+      leader: () => this.#owner.leader(),
       arrivingAt: (peer: PeerId) => this.#arrivingAt.get(peer) ?? Number.NEGATIVE_INFINITY,
       get position() {
         return engineSession.view.position;
@@ -164,27 +159,27 @@ export class HostedSession {
   #checkProgress(): void {
     const { index } = this.#engineSession.view.end;
     // Appending entries that are already present is not progress, and could go on forever.
-    if (this.#over || index <= this.#mostVerified) return;
-    this.#mostVerified = index;
-    this.#progressed();
+    if (this.#isEnded || index <= this.#highestVerified) return;
+    this.#highestVerified = index;
+    this.#onDataStored();
   }
 
   /** Counts local work as progress. Each chunk counts once, so that a loop still ends. Sampling the reads keeps that record small. */
-  #read(name: ChunkName): void {
+  #onLocalChunkRead(name: ChunkName): void {
     const now = this.#host.port.platform.clock.now();
     this.#engineSession.progressed();
     if (now < this.#countsReadAt || this.#countedReads.has(name)) return;
     this.#countedReads.add(name);
     this.#countsReadAt = now + this.#host.port.timing.heartbeatMs;
-    for (const timer of [this.#stall, this.#credit, this.#fallback]) timer.renew();
+    for (const timer of [this.#stall, this.#unstoredProgressTimer, this.#fallbackTimer]) timer.renew();
   }
 
   /** Resets the timers, because missing data has been stored or is being written. */
-  #progressed(): void {
+  #onDataStored(): void {
     this.#stall.renew();
-    this.#credit.renew();
-    this.#fallback.renew();
-    this.#surroundings.progressed();
+    this.#unstoredProgressTimer.renew();
+    this.#fallbackTimer.renew();
+    this.#owner.progressed();
     this.#engineSession.progressed(true);
   }
 
@@ -196,23 +191,23 @@ export class HostedSession {
   #openSnapshots(): SnapshotWriter | null {
     const { port } = this.#host;
     const { mustInstall } = this.#engineSession.view;
-    const mayInstall = port.cutsLog || (this.#surroundings.lastResort && !mustInstall);
+    const mayInstall = port.compactsLog || (this.#owner.lastResort && !mustInstall);
     if (port.snapshots === null || !mayInstall) return null;
     let next: Anchor | null = null;
     return writableSnapshots(port.snapshots, this.#instance, port, {
-      kept: (root) => {
+      onLeased: (root) => {
         const { anchor } = this.#engineSession.view;
         if (anchor?.root === root) next = anchor;
       },
-      read: (name) => this.#read(name),
+      read: (name) => this.#onLocalChunkRead(name),
       putting: (chunks) => {
-        if (next !== null) this.#expected = this.#engineSession.expect(next);
+        if (next !== null) this.#expectedCheckpoint = this.#engineSession.beginEarlyLoad(next);
         next = null;
-        this.#expected?.came(chunks);
+        this.#expectedCheckpoint?.addChunks(chunks);
       },
       stored: (isFresh) => {
-        if (isFresh) this.#progressed();
-        this.#expected?.stored();
+        if (isFresh) this.#onDataStored();
+        this.#expectedCheckpoint?.stored();
       },
     });
   }
@@ -225,13 +220,13 @@ export class HostedSession {
     if (session === THREW) return;
     this.#session = session;
     // The session may have been stopped during `createSession`.
-    if (this.#over) this.#close();
+    if (this.#isEnded) this.#close();
   }
 
   get status(): SyncStatus['session'] {
     const { epoch, position, ceiling, end: verified, keptBytes } = this.#engineSession.view;
     const { name: strategy } = this.#codecs;
-    const [since, progress] = [this.#since, this.#progress];
+    const [since, progress] = [this.#startedAt, this.#progress];
     return { strategy, epoch, since, position, ceiling, verified, keptBytes, progress };
   }
 
@@ -249,12 +244,12 @@ export class HostedSession {
   }
 
   /** Notifies the session of appends that have become durable. */
-  settle(): void {
-    this.#requests.settle();
+  notifyDurableAppends(): void {
+    this.#requests.notifyDurableAppends();
   }
 
-  poke(): void {
-    this.#instance.poke();
+  requestPoll(): void {
+    this.#instance.requestPoll();
   }
 
   /** Returns false if the message queue is full. */
@@ -265,13 +260,13 @@ export class HostedSession {
   }
 
   /** Counts the bytes of a slow message as progress. */
-  arriving(peer: PeerId): void {
-    if (this.#over) return;
+  onBytesArriving(peer: PeerId): void {
+    if (this.#isEnded) return;
     this.#arrivingAt.set(peer, this.#host.port.platform.clock.now());
-    this.#advanced();
+    this.#onUnstoredProgress();
   }
 
-  unreadable(sender: PeerId): void {
+  onUnreadableMessage(sender: PeerId): void {
     this.#instance.postMessage(() => {
       this.#call('unreadable', (session, cx) => session.unreadable?.(sender, cx));
     }, 0);
@@ -285,97 +280,98 @@ export class HostedSession {
 
   /** Stops the session unconditionally. */
   stop(): void {
-    if (this.#over) return;
-    this.#over = true;
+    if (this.#isEnded) return;
+    this.#isEnded = true;
     this.#stall.stop();
-    this.#credit.stop();
-    this.#fallback.stop();
+    this.#unstoredProgressTimer.stop();
+    this.#fallbackTimer.stop();
     this.#instance.end();
-    this.#expected?.stop();
+    this.#expectedCheckpoint?.stop();
     if (this.#session !== null) this.#close();
   }
 
   #poll(): boolean {
-    const answer = this.#call('poll', (session, cx) => answerOf(session.poll(cx)));
-    if (this.#over || answer === THREW || answer === 'pending') return false;
+    const answer = this.#call('poll', (session, cx) => checkPollResult(session.poll(cx)));
+    if (this.#isEnded || answer === THREW || answer === 'pending') return false;
     if (answer === 'again') return true;
     if ('done' in answer) this.#finish(answer.done);
-    else this.#fail(reasonOf(answer.failed), answer.failed);
+    else this.#fail(errorMessage(answer.failed), answer.failed);
     return false;
   }
 
   #finish(at: Cursor): void {
-    const why = this.#host.gate.call(() => this.#engineSession.finish(at));
-    if (this.#over) return;
+    const why = this.#host.guard.call(() => this.#engineSession.finish(at));
+    if (this.#isEnded) return;
     if (why !== null) {
       this.#fail(`it reported done at ${at.index} (term ${at.term}), but has not finished: ${why}`);
       return;
     }
     this.stop();
-    this.#surroundings.ended({ done: at });
+    this.#owner.ended({ done: at });
   }
 
   #completed(tag: string, outcome: Settled): void {
     this.#call('completed', (session, cx) => {
       if (outcome.ok || session.completed !== undefined) return session.completed?.(tag, outcome, cx);
       const { name } = this.#codecs;
-      const text = `${name}: the task ${tag} of its session failed: ${reasonOf(outcome.error)}`;
+      const text = `${name}: the task ${tag} of its session failed: ${errorMessage(outcome.error)}`;
       this.#host.warnings.warn(`${name} session start`, text, { strategy: name });
     });
   }
 
   #report(progress: SyncProgress): void {
     const report = checkedReport(this.#codecs.name, progress);
-    for (const [peer, more] of growthOf(this.#progress, report)) this.#surroundings.counters.kept(peer, more);
+    for (const [peer, more] of growthBySource(this.#progress, report))
+      this.#owner.counters.addFromSource(peer, more);
     this.#progress = report;
-    if (report.bytesDone <= this.#mostBytes) return;
-    this.#surroundings.counters.bytes += report.bytesDone - this.#mostBytes;
-    this.#mostBytes = report.bytesDone;
-    this.#advanced();
+    if (report.bytesDone <= this.#peakBytes) return;
+    this.#owner.counters.bytes += report.bytesDone - this.#peakBytes;
+    this.#peakBytes = report.bytesDone;
+    this.#onUnstoredProgress();
   }
 
   /** Records progress that has stored nothing yet, and so leaves the credit timer running. */
-  #advanced(): void {
+  #onUnstoredProgress(): void {
     this.#stall.renew();
-    this.#fallback.renew();
+    this.#fallbackTimer.renew();
     this.#engineSession.progressed();
   }
 
-  #threw(method: string, error: unknown): void {
-    if (!this.#over) {
-      this.#fail(`${method} threw: ${reasonOf(error)}`, error);
+  #handleThrow(method: string, error: unknown): void {
+    if (!this.#isEnded) {
+      this.#fail(`${method} threw: ${errorMessage(error)}`, error);
       return;
     }
-    const text = `${this.#codecs.name}: ${method} of a session that has ended threw: ${reasonOf(error)}`;
+    const text = `${this.#codecs.name}: ${method} of a session that has ended threw: ${errorMessage(error)}`;
     this.#host.warnings.warn(`${this.#codecs.name} ended ${method}`, text, { strategy: this.#codecs.name });
   }
 
   #fail(why: string, cause?: unknown): void {
-    if (this.#over) return;
+    if (this.#isEnded) return;
     // Progress made in this event loop turn still resets the backoff.
     this.#checkProgress();
     const failed = cannotSync(this.#codecs.name, this.#engineSession.epoch, why, cause);
     this.stop();
-    this.#surroundings.ended({ failed });
+    this.#owner.ended({ failed });
   }
 
   #call<T>(method: string, work: (session: SyncSession<never, unknown>, cx: never) => T): T | typeof THREW {
     const session = this.#session;
-    if (session === null || this.#over) return THREW;
+    if (session === null || this.#isEnded) return THREW;
     return this.#instance.call(method, () => work(session, this.#context as never));
   }
 
   #close(): void {
     const session = this.#session;
-    const { gate, peers } = this.#host;
+    const { guard, peers } = this.#host;
     let isValid = true;
     const closeContext: SyncCloseContext<unknown> = Object.freeze({
       sendTo: (peer: PeerId, message: unknown) => {
         if (!isValid) throw revoked(this.#codecs.name, 'session', 'sendTo');
-        return gate.use(() => peers.send(this.#codecs, peer, message, 'session'));
+        return guard.runContextCall(() => peers.send(this.#codecs, peer, message, 'session'));
       },
     });
-    gate.whenFree(() => {
+    guard.whenFree(() => {
       this.#instance.call('close', () => session?.close?.(closeContext));
       isValid = false;
     });
@@ -389,12 +385,12 @@ function checkedSession(value: SyncSession<never, unknown>): SyncSession<never, 
   throw new TypeError('it returned no session');
 }
 
-type Answer = 'pending' | 'again' | { readonly done: Cursor } | { readonly failed: unknown };
+type PollResult = 'pending' | 'again' | { readonly done: Cursor } | { readonly failed: unknown };
 
 /** Validates and copies the result of a poll. */
-function answerOf(value: unknown): Answer {
+function checkPollResult(value: unknown): PollResult {
   if (value === 'pending' || value === 'again') return value;
-  if (isPromise(value)) return value as Answer;
+  if (isPromise(value)) return value as PollResult;
   const { done, failed } = (value ?? {}) as { readonly done?: Partial<Cursor>; readonly failed?: unknown };
   if (failed !== undefined) return { failed };
   const { index, term } = done ?? {};

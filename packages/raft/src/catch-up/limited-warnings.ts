@@ -1,7 +1,7 @@
 import type { Clock, LogFields, Logger } from '@smalti/core';
 
 /** The minimum interval between warnings with the same key, in milliseconds. */
-const QUIET_MS = 10_000;
+const MIN_WARNING_INTERVAL_MS = 10_000;
 /** The maximum number of tracked keys. Beyond this limit the oldest key is dropped, and its warning may repeat sooner. */
 const MAX_KEYS = 256;
 
@@ -32,7 +32,7 @@ export class LimitedWarnings {
   warn(key: string, text: string, fields: LogFields | undefined, logger = this.#logger): void {
     const now = this.#clock.now();
     const last = this.#lastLogged.get(key);
-    if (last !== undefined && now - last.at < QUIET_MS) {
+    if (last !== undefined && now - last.at < MIN_WARNING_INTERVAL_MS) {
       last.silent += 1;
       return;
     }

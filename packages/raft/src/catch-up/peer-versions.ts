@@ -5,7 +5,7 @@ import type { SyncOffer, SyncPort, SyncRole } from './port.ts';
 import { isStrategyName, isVersionRange, type StrategyCodecs } from './strategy-codecs.ts';
 
 /** The version information about one connected peer. */
-interface Known {
+interface PeerOffers {
   /** The peer's offers (the wire versions that it supports) by strategy; null until the peer has sent them. */
   offers: ReadonlyMap<string, SyncOffer> | null;
   /** When the peer's offers were last requested, in monotonic milliseconds. */
@@ -18,7 +18,7 @@ interface Known {
 export interface OwnStrategies {
   readonly offers: readonly SyncOffer[];
   /** The names of the strategies that the group id is derived from. A peer that runs release 0.2.0 or older has exactly these strategies. */
-  readonly naming: ReadonlySet<string>;
+  readonly inGroupId: ReadonlySet<string>;
   /** The names of the strategies that declare `installs`. */
   readonly installing: ReadonlySet<string>;
 }
@@ -31,12 +31,12 @@ export class PeerVersions {
   readonly #port: SyncPort;
   readonly #warnings: LimitedWarnings;
   readonly #own: OwnStrategies;
-  readonly #peers = new Map<PeerId, Known>();
+  readonly #peers = new Map<PeerId, PeerOffers>();
   /**
    * The peers that can catch up only from log entries: their last offers included none of this node's checkpoint-installing strategies.
    * A member stays in the set while it is disconnected.
    */
-  readonly #needEntries = new Set<PeerId>();
+  readonly #peersNeedingEntries = new Set<PeerId>();
 
   constructor(port: SyncPort, warnings: LimitedWarnings, own: OwnStrategies) {
     this.#port = port;
@@ -51,7 +51,8 @@ export class PeerVersions {
 
   unbonded(peer: PeerId): void {
     this.#peers.delete(peer);
-    if (this.#needEntries.has(peer) && !this.#port.isMember(peer)) this.#needEntries.delete(peer);
+    if (this.#peersNeedingEntries.has(peer) && !this.#port.isMember(peer))
+      this.#peersNeedingEntries.delete(peer);
   }
 
   /** Records a peer's offers, and ignores invalid ones. */
@@ -64,8 +65,8 @@ export class PeerVersions {
     known.offers = new Map(legal.map((offer) => [offer.strategy, offer]));
     const installing = this.#own.offers.filter(({ strategy }) => this.#own.installing.has(strategy));
     if (installing.length === 0 || installing.some((own) => this.#sameOffer(known, own) !== undefined))
-      this.#needEntries.delete(sender);
-    else this.#needEntries.add(sender);
+      this.#peersNeedingEntries.delete(sender);
+    else this.#peersNeedingEntries.add(sender);
     if (ask) this.#port.offer(sender, this.#own.offers, false);
   }
 
@@ -74,11 +75,11 @@ export class PeerVersions {
    * does not count.
    */
   memberNeedingEntries(): PeerId | undefined {
-    return [...this.#needEntries].find((peer) => this.#port.isMember(peer));
+    return [...this.#peersNeedingEntries].find((peer) => this.#port.isMember(peer));
   }
 
   /** Returns the connected peers that serve the strategy, and those whose offers have not arrived yet. */
-  serving(own: SyncOffer): readonly PeerIdentity[] {
+  peersServing(own: SyncOffer): readonly PeerIdentity[] {
     return this.#port.bonds().filter(({ id }) => {
       const known = this.#peers.get(id);
       return known?.offers == null || this.#highestVersion(known, own) !== null;
@@ -90,9 +91,9 @@ export class PeerVersions {
    * has only strategies that every node has.
    */
   awaitsOffers(): boolean {
-    if (this.#own.offers.every(({ strategy }) => this.#own.naming.has(strategy))) return false;
+    if (this.#own.offers.every(({ strategy }) => this.#own.inGroupId.has(strategy))) return false;
     const unknown = [...this.#peers].filter(([, { offers }]) => offers === null);
-    for (const [peer, known] of unknown) this.#ask(peer, known);
+    for (const [peer, known] of unknown) this.#requestOffers(peer, known);
     return unknown.length > 0;
   }
 
@@ -105,15 +106,15 @@ export class PeerVersions {
   }
 
   #isSame(own: SyncOffer, signature: string | undefined): boolean {
-    return signature === undefined ? this.#own.naming.has(own.strategy) : signature === own.signature;
+    return signature === undefined ? this.#own.inGroupId.has(own.strategy) : signature === own.signature;
   }
 
-  #sameOffer({ offers }: Known, own: SyncOffer): SyncOffer | undefined {
+  #sameOffer({ offers }: PeerOffers, own: SyncOffer): SyncOffer | undefined {
     const theirs = offers?.get(own.strategy);
     return theirs !== undefined && this.#isSame(own, theirs.signature) ? theirs : undefined;
   }
 
-  #highestVersion(known: Known, own: SyncOffer): number | null {
+  #highestVersion(known: PeerOffers, own: SyncOffer): number | null {
     const theirs = this.#sameOffer(known, own);
     if (theirs === undefined) return null;
     const highest = Math.min(theirs.max, own.max);
@@ -143,7 +144,7 @@ export class PeerVersions {
     role: SyncRole,
     encoded: Map<number, Uint8Array>,
   ): boolean {
-    const version = this.#common(peer, codecs.offer);
+    const version = this.#commonVersion(peer, codecs.offer);
     if (version === null) return false;
     const bytes = encoded.get(version) ?? codecs.encode(version, message, this.#port.maxMessageBytes);
     encoded.set(version, bytes);
@@ -151,11 +152,11 @@ export class PeerVersions {
   }
 
   /** Returns the highest common version, or null. If the peer's offers are missing, they are requested. */
-  #common(peer: PeerId, own: SyncOffer): number | null {
+  #commonVersion(peer: PeerId, own: SyncOffer): number | null {
     const known = this.#peers.get(peer);
     if (known === undefined) return null;
     if (known.offers === null) {
-      this.#ask(peer, known);
+      this.#requestOffers(peer, known);
       return null;
     }
     const version = this.#highestVersion(known, own);
@@ -179,7 +180,7 @@ export class PeerVersions {
     this.#warnings.warn(`versions ${strategy} ${peer}`, text, { strategy, peer });
   }
 
-  #ask(peer: PeerId, known: Known): void {
+  #requestOffers(peer: PeerId, known: PeerOffers): void {
     const now = this.#port.platform.clock.now();
     if (now - known.askedAt < this.#port.timing.electionMs) return;
     known.askedAt = now;

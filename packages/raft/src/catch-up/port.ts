@@ -40,7 +40,7 @@ export interface EngineSession {
    * Starts loading a checkpoint while its chunks are fetched, or returns null if that is not possible now. The caller reports chunks as
    * it stores them. Calling this is optional, and only makes the install faster.
    */
-  expect(anchor: Anchor): ExpectedCheckpoint | null;
+  beginEarlyLoad(anchor: Anchor): ExpectedCheckpoint | null;
   /**
    * Replaces the state with a checkpoint whose chunks are all in the store. Returns the reason for a refusal, or null. If it returns null,
    * `done` is called once when the install is durable or has failed, unless the session ends first. A missing or damaged chunk gives
@@ -57,7 +57,7 @@ export interface EngineSession {
 /** A checkpoint that is loaded while its chunks are fetched. */
 export interface ExpectedCheckpoint {
   /** Receives chunks that are being written to the store. */
-  came(chunks: ReadonlyMap<ChunkName, Uint8Array>): void;
+  addChunks(chunks: ReadonlyMap<ChunkName, Uint8Array>): void;
   /** Signals that a write to the store has completed. */
   stored(): void;
   /** Signals that no more chunks will arrive. */
@@ -97,7 +97,7 @@ export interface SyncPort extends Pick<GroupContext, 'platform' | 'wake' | 'fail
   /** The group's checkpoints on this node, or null if it keeps none. */
   readonly snapshots: SnapshotStore | null;
   /** False if the log is durable, but a checkpoint that replaced it might not survive a restart. */
-  readonly cutsLog: boolean;
+  readonly compactsLog: boolean;
   /** Returns the approximate size of the applied entries after `index`, or null if it is unknown. */
   logBytesAfter?(index: Index): number | null;
   /** Returns true if this node's state has diverged. Its checkpoints are then not served to peers. */

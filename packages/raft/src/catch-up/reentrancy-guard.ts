@@ -2,17 +2,17 @@
  * Prevents re-entrant calls into strategies. While strategy code is running, or is calling its context, further calls into strategies
  * wait.
  */
-export class Gate {
-  readonly #later: (work: () => void) => void;
+export class ReentrancyGuard {
+  readonly #defer: (work: () => void) => void;
   #depth = 0;
   #waiting: (() => void)[] = [];
 
   /** `later` must run its argument when no strategy code is on the stack. */
   constructor(later: (work: () => void) => void) {
-    this.#later = later;
+    this.#defer = later;
   }
 
-  get held(): boolean {
+  get isHeld(): boolean {
     return this.#depth > 0;
   }
 
@@ -23,28 +23,28 @@ export class Gate {
       return work();
     } finally {
       this.#depth -= 1;
-      if (this.#depth === 0) this.#free();
+      if (this.#depth === 0) this.#runWaiting();
     }
   }
 
   /** Runs a strategy's call on its context. The call may come from a promise, so strategy code can still be on the stack afterwards. */
-  use<T>(work: () => T): T {
+  runContextCall<T>(work: () => T): T {
     this.#depth += 1;
     try {
       return work();
     } finally {
       this.#depth -= 1;
-      if (this.#depth === 0 && this.#waiting.length > 0) this.#later(() => this.#free());
+      if (this.#depth === 0 && this.#waiting.length > 0) this.#defer(() => this.#runWaiting());
     }
   }
 
   /** Runs `work`, which must not throw, as soon as no call is in progress. */
   whenFree(work: () => void): void {
     this.#waiting.push(work);
-    if (this.#depth === 0) this.#free();
+    if (this.#depth === 0) this.#runWaiting();
   }
 
-  #free(): void {
+  #runWaiting(): void {
     while (this.#depth === 0) {
       const work = this.#waiting.shift();
       if (work === undefined) return;

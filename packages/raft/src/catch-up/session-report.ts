@@ -2,7 +2,7 @@ import type { PeerId, SyncProgress } from '@smalti/core';
 import { MAX_REPORTED_PEERS } from './bounds.ts';
 import { refused } from './errors.ts';
 
-const MAX_PHASE = 64;
+const MAX_PHASE_LENGTH = 64;
 
 /**
  * Validates and copies a session's progress report.
@@ -25,7 +25,7 @@ export function checkedReport(strategy: string, progress: SyncProgress): SyncPro
     [...sources].every(([peer, count]) => typeof peer === 'string' && isAmount(count));
   if (!legal) throw refused(strategy, 'invalid progress report: amounts must be finite and at least 0');
   return Object.freeze({
-    phase: phase.slice(0, MAX_PHASE),
+    phase: phase.slice(0, MAX_PHASE_LENGTH),
     bytesDone,
     bytesTotal: bytesTotal ?? null,
     partsReused,
@@ -37,7 +37,7 @@ export function checkedReport(strategy: string, progress: SyncProgress): SyncPro
 }
 
 /** Returns how much each source's count has grown since the previous report. */
-export function growthOf(before: SyncProgress | null, now: SyncProgress): ReadonlyMap<PeerId, number> {
+export function growthBySource(before: SyncProgress | null, now: SyncProgress): ReadonlyMap<PeerId, number> {
   const growth = new Map<PeerId, number>();
   for (const [peer, count] of now.sources) {
     const more = count - (before?.sources.get(peer) ?? 0);

@@ -17,20 +17,20 @@ export interface RequestHooks {
   /** Called with the number of entries that have become durable. */
   durable(entries: number): void;
   /** Called with true when an install starts and whenever it makes progress, and with false when it ends. */
-  installing(isUnderWay: boolean): void;
+  installing(isInFlight: boolean): void;
   /** Called after the strategy has received a full-disk error, to end the session. */
   full(error: SmaltiError): void;
 }
 
-type Answer = (error: SmaltiError | null) => void;
+type ResultCallback = (error: SmaltiError | null) => void;
 
 /** Entries that are being written. */
-interface Run {
+interface PendingAppend {
   readonly last: Index;
   readonly entries: number;
   readonly bytes: number;
   /** The callbacks of this append, and of later appends that held only duplicates. */
-  readonly answers: Answer[];
+  readonly answers: ResultCallback[];
 }
 
 /** Tracks a session's pending writes and delivers their results: appends in order, and one install at a time. */
@@ -40,8 +40,8 @@ export class SessionRequests {
   readonly #writes: SessionWrites;
   readonly #hooks: RequestHooks;
   /** The number of unanswered appends. */
-  #owed = 0;
-  #writing: Run[] = [];
+  #unansweredAppends = 0;
+  #writing: PendingAppend[] = [];
   #isInstalling = false;
 
   constructor(
@@ -61,22 +61,23 @@ export class SessionRequests {
     const instance = this.#instance;
     const { strategy } = instance;
     if (typeof done !== 'function') throw new TypeError(`${strategy}: append needs a callback`);
-    if (this.#owed >= MAX_APPENDS) throw refused(strategy, `${MAX_APPENDS} appends are already pending`);
-    this.#owed += 1;
-    const answer: Answer = (error) => {
+    if (this.#unansweredAppends >= MAX_APPENDS)
+      throw refused(strategy, `${MAX_APPENDS} appends are already pending`);
+    this.#unansweredAppends += 1;
+    const answer: ResultCallback = (error) => {
       instance.post(() => {
-        this.#owed -= 1;
+        this.#unansweredAppends -= 1;
         instance.call('the callback of append', () => done(error));
       });
     };
     try {
-      this.#write(this.#writes.joining(entries), answer);
+      this.#write(this.#writes.checkAndTrimRun(entries), answer);
     } catch (error) {
       answer(error as SmaltiError);
     }
   }
 
-  #write(entries: readonly Entry[], answer: Answer): void {
+  #write(entries: readonly Entry[], answer: ResultCallback): void {
     const last = entries.at(-1);
     if (last === undefined) {
       // All entries are duplicates, so they are durable once the earlier appends are.
@@ -87,10 +88,10 @@ export class SessionRequests {
     }
     let bytes = 0;
     for (const { frame } of entries) bytes += frame.length;
-    const underWay = this.#writing.reduce((sum, run) => sum + run.bytes, 0);
+    const inFlight = this.#writing.reduce((sum, run) => sum + run.bytes, 0);
     const { strategy } = this.#instance;
-    if (underWay > 0 && underWay + bytes > MAX_APPEND_BYTES) {
-      throw refused(strategy, `${underWay} bytes are being written: wait until some are durable`);
+    if (inFlight > 0 && inFlight + bytes > MAX_APPEND_BYTES) {
+      throw refused(strategy, `${inFlight} bytes are being written: wait until some are durable`);
     }
     const why = this.#engineSession.append(entries);
     if (why !== null) {
@@ -100,9 +101,9 @@ export class SessionRequests {
   }
 
   /** Answers the appends that have become durable. Called at the end of an event loop turn, never during an engine step. */
-  settle(): void {
+  notifyDurableAppends(): void {
     while (this.#writing[0] !== undefined && this.#engineSession.isDurable(this.#writing[0].last)) {
-      const { entries, answers } = this.#writing.shift() as Run;
+      const { entries, answers } = this.#writing.shift() as PendingAppend;
       this.#hooks.durable(entries);
       for (const answer of answers) answer(null);
     }
@@ -123,15 +124,15 @@ export class SessionRequests {
   }
 
   /** Returns the reason for a refusal, or null. */
-  #install(given: Anchor, onInstalled: Answer): string | SmaltiError | null {
+  #install(given: Anchor, onInstalled: ResultCallback): string | SmaltiError | null {
     if (this.#isInstalling) return 'an install is already in progress';
     let anchor: Anchor;
     try {
-      anchor = { at: this.#writes.cursor(given?.at, 'install'), root: toChunkName(String(given?.root)) };
+      anchor = { at: this.#writes.checkCursor(given?.at, 'install'), root: toChunkName(String(given?.root)) };
     } catch (error) {
       return error instanceof RangeError ? error.message : (error as SmaltiError);
     }
-    const done: Answer = (error) => {
+    const done: ResultCallback = (error) => {
       this.#instance.post(() => {
         this.#isInstalling = false;
         this.#hooks.installing(false);

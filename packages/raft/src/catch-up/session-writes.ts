@@ -11,7 +11,7 @@ import {
   showCursor,
   type Term,
 } from '@smalti/core';
-import { reasonOf, refused } from './errors.ts';
+import { errorMessage, refused } from './errors.ts';
 import type { EngineSession } from './port.ts';
 
 /**
@@ -33,14 +33,14 @@ export class SessionWrites {
 
   /** @throws SmaltiError `SYNC_REFUSED` with the reason. */
   verify(frames: Uint8Array): readonly Entry[] {
-    const entries = this.#read(frames);
+    const entries = this.#decodeFrames(frames);
     let previous: Entry | null = null;
     const checked: Entry[] = [];
     for (const entry of entries) {
-      this.#follows(entry, previous);
-      this.#expected(entry);
+      this.#checkConsecutive(entry, previous);
+      this.#checkAnnounced(entry);
       if (!this.#framer.verify(entry)) {
-        throw this.#refused(`checksum mismatch in entry ${entry.index}`, entry.index);
+        throw this.#refusalError(`checksum mismatch in entry ${entry.index}`, entry.index);
       }
       checked.push(new VerifiedEntry(entry, this.#framer));
       previous = entry;
@@ -53,58 +53,59 @@ export class SessionWrites {
    *
    * @throws SmaltiError `SYNC_REFUSED` with the reason.
    */
-  joining(given: readonly Entry[]): readonly Entry[] {
-    const run = this.#checked(given);
+  checkAndTrimRun(given: readonly Entry[]): readonly Entry[] {
+    const run = this.#copyAndVerify(given);
     const { end: verified, ceiling } = this.#engineSession.view;
     const [first] = run;
     const last = run.at(-1);
-    if (first === undefined || last === undefined) throw this.#refused('there are no entries to append');
+    if (first === undefined || last === undefined) throw this.#refusalError('there are no entries to append');
     if (first.index > verified.index + 1) {
       const where = `it starts at ${first.index}, but the verified entries end at ${verified.index}`;
-      throw this.#refused(`the entries are not contiguous with the log: ${where}`, first.index);
+      throw this.#refusalError(`the entries are not contiguous with the log: ${where}`, first.index);
     }
     let previous: Entry | null = null;
     for (const entry of run) {
-      this.#follows(entry, previous);
-      if (entry.index <= verified.index) this.#held(entry);
+      this.#checkConsecutive(entry, previous);
+      if (entry.index <= verified.index) this.#checkMatchesLog(entry);
       previous = entry;
     }
-    if (last.index > ceiling) throw this.#above(last.index);
+    if (last.index > ceiling) throw this.#aboveCeilingError(last.index);
     const rest = run.slice(Math.max(0, verified.index + 1 - first.index));
-    if (rest[0] !== undefined && rest[0].term < verified.term) throw this.#back(rest[0], verified.term);
+    if (rest[0] !== undefined && rest[0].term < verified.term)
+      throw this.#termRegressionError(rest[0], verified.term);
     return rest;
   }
 
   /** @throws SmaltiError `SYNC_REFUSED` with the reason. */
   setCommitted(given: Cursor): void {
-    const at = this.cursor(given, 'setCommitted');
+    const at = this.checkCursor(given, 'setCommitted');
     const { end: verified, ceiling } = this.#engineSession.view;
-    if (at.index > ceiling) throw this.#above(at.index);
+    if (at.index > ceiling) throw this.#aboveCeilingError(at.index);
     if (at.index > verified.index) {
-      throw this.#refused(
+      throw this.#refusalError(
         `${showCursor(at)} is not verified: the verified entries end at ${verified.index}`,
         at.index,
       );
     }
-    const term = this.#termOf(at.index);
-    if (term !== undefined && term !== at.term) throw this.#wrongTerm(at.index, at.term, term);
+    const term = this.#termAt(at.index);
+    if (term !== undefined && term !== at.term) throw this.#wrongTermError(at.index, at.term, term);
     const why = this.#engineSession.setCommitted(at);
-    if (why !== null) throw this.#refused(why, at.index);
+    if (why !== null) throw this.#refusalError(why, at.index);
   }
 
   /** Validates and copies a cursor. @throws SmaltiError `SYNC_REFUSED` if it is invalid. */
-  cursor(given: unknown, what: string): Cursor {
+  checkCursor(given: unknown, what: string): Cursor {
     const { index, term } = (given ?? {}) as Partial<Cursor>;
-    if (!isCount(index) || !isCount(term)) throw this.#refused(`${what} needs a cursor`);
+    if (!isCount(index) || !isCount(term)) throw this.#refusalError(`${what} needs a cursor`);
     return { index: index as Index, term: term as Term };
   }
 
-  #read(frames: Uint8Array): readonly Entry[] {
-    if (!(frames instanceof Uint8Array)) throw this.#refused('frames must be bytes');
+  #decodeFrames(frames: Uint8Array): readonly Entry[] {
+    if (!(frames instanceof Uint8Array)) throw this.#refusalError('frames must be bytes');
     try {
       return readFrames(frames);
     } catch (error) {
-      throw this.#refused(`incomplete frames: ${reasonOf(error)}`);
+      throw this.#refusalError(`incomplete frames: ${errorMessage(error)}`);
     }
   }
 
@@ -112,49 +113,49 @@ export class SessionWrites {
    * Copies the entries, because the strategy owns their bytes and could modify them during the write. Entries that the host did not create
    * are verified from their frames alone, ignoring their other fields.
    */
-  #checked(given: readonly Entry[]): readonly Entry[] {
-    if (!Array.isArray(given)) throw this.#refused('entries must be an array');
+  #copyAndVerify(given: readonly Entry[]): readonly Entry[] {
+    if (!Array.isArray(given)) throw this.#refusalError('entries must be an array');
     const run: readonly Entry[] = [...given];
-    const known = run.every((entry) => VerifiedEntry.isOf(entry, this.#framer));
+    const known = run.every((entry) => VerifiedEntry.isVerifiedBy(entry, this.#framer));
     if (!known && run.some((entry) => !(entry?.frame instanceof Uint8Array))) {
-      throw this.#refused('an entry without a frame');
+      throw this.#refusalError('an entry without a frame');
     }
     const frames = joinFrames(run).slice();
-    return known ? this.#unchanged(frames, run) : this.verify(frames);
+    return known ? this.#checkUnchanged(frames, run) : this.verify(frames);
   }
 
   /** Decodes verified entries again from a copy of their frames, and checks that they have not changed. */
-  #unchanged(frames: Uint8Array, run: readonly Entry[]): readonly Entry[] {
-    const copies = this.#read(frames);
+  #checkUnchanged(frames: Uint8Array, run: readonly Entry[]): readonly Entry[] {
+    const copies = this.#decodeFrames(frames);
     for (const [i, entry] of copies.entries()) {
       const { index, term } = run[i] ?? {};
       if (!this.#framer.verify(entry)) {
-        throw this.#refused(`checksum mismatch in entry ${entry.index}`, entry.index);
+        throw this.#refusalError(`checksum mismatch in entry ${entry.index}`, entry.index);
       }
       if (entry.index !== index || entry.term !== term) {
         const text = `entry ${index} had term ${term} when it was verified, but is now entry ${entry.index} of term ${entry.term}`;
-        throw this.#refused(text, entry.index);
+        throw this.#refusalError(text, entry.index);
       }
     }
     if (copies.length !== run.length)
-      throw this.#refused('the number of entries differs from the number verified');
+      throw this.#refusalError('the number of entries differs from the number verified');
     return copies;
   }
 
-  #follows(entry: Entry, previous: Entry | null): void {
+  #checkConsecutive(entry: Entry, previous: Entry | null): void {
     if (previous === null) return;
     if (entry.index !== previous.index + 1) {
-      throw this.#refused(
+      throw this.#refusalError(
         `the entries are not consecutive: ${entry.index} comes after ${previous.index}`,
         entry.index,
       );
     }
-    if (entry.term < previous.term) throw this.#back(entry, previous.term);
+    if (entry.term < previous.term) throw this.#termRegressionError(entry, previous.term);
   }
 
-  #expected(entry: Entry): void {
-    if (entry.index > this.#engineSession.view.ceiling) throw this.#above(entry.index);
-    const term = this.#termOf(entry.index);
+  #checkAnnounced(entry: Entry): void {
+    if (entry.index > this.#engineSession.view.ceiling) throw this.#aboveCeilingError(entry.index);
+    const term = this.#termAt(entry.index);
     if (term === undefined) {
       throw refused(this.#strategy, `no leader has announced the term of entry ${entry.index}`, {
         epoch: this.#engineSession.epoch,
@@ -162,37 +163,43 @@ export class SessionWrites {
         untold: true,
       });
     }
-    if (term !== entry.term) throw this.#wrongTerm(entry.index, entry.term, term);
+    if (term !== entry.term) throw this.#wrongTermError(entry.index, entry.term, term);
   }
 
   /** Checks that a duplicate entry matches the one in the log. */
-  #held(entry: Entry): void {
+  #checkMatchesLog(entry: Entry): void {
     const term = this.#log.termAt(entry.index);
-    if (term !== undefined && term !== entry.term) throw this.#wrongTerm(entry.index, entry.term, term);
+    if (term !== undefined && term !== entry.term) throw this.#wrongTermError(entry.index, entry.term, term);
   }
 
   /** The leaders' term table starts at this node's earlier commit index. Terms before that come from the log. */
-  #termOf(index: Index): Term | undefined {
+  #termAt(index: Index): Term | undefined {
     const term = this.#engineSession.view.termAt(index);
     return term === undefined && index <= this.#engineSession.view.end.index ? this.#log.termAt(index) : term;
   }
 
-  #above(index: Index): SmaltiError {
-    return this.#refused(`entry ${index} is above the ceiling ${this.#engineSession.view.ceiling}`, index);
+  #aboveCeilingError(index: Index): SmaltiError {
+    return this.#refusalError(
+      `entry ${index} is above the ceiling ${this.#engineSession.view.ceiling}`,
+      index,
+    );
   }
 
-  #wrongTerm(index: Index, term: Term, right: Term): SmaltiError {
-    return this.#refused(`entry ${index} has term ${term}, but the committed entry has term ${right}`, index);
+  #wrongTermError(index: Index, term: Term, right: Term): SmaltiError {
+    return this.#refusalError(
+      `entry ${index} has term ${term}, but the committed entry has term ${right}`,
+      index,
+    );
   }
 
-  #back(entry: Entry, before: Term): SmaltiError {
-    return this.#refused(
+  #termRegressionError(entry: Entry, before: Term): SmaltiError {
+    return this.#refusalError(
       `entry ${entry.index} of term ${entry.term} comes after one of term ${before}`,
       entry.index,
     );
   }
 
-  #refused(reason: string, index?: Index): SmaltiError {
+  #refusalError(reason: string, index?: Index): SmaltiError {
     const { epoch } = this.#engineSession;
     return refused(this.#strategy, reason, index === undefined ? { epoch } : { epoch, index });
   }
@@ -227,7 +234,7 @@ class VerifiedEntry implements Entry {
   }
 
   /** Returns true if the entry was verified with this framer. */
-  static isOf(entry: unknown, framer: Framer): boolean {
+  static isVerifiedBy(entry: unknown, framer: Framer): boolean {
     return typeof entry === 'object' && entry !== null && #framer in entry && entry.#framer === framer;
   }
 }

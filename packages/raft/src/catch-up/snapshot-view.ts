@@ -24,14 +24,14 @@ export function servedSnapshots(
   instance: StrategyInstance,
   port: ViewPort,
 ): SnapshotView {
-  const view = viewOf(store, instance, port, () => port.diverged());
-  return instance.shown(view, 'snapshots');
+  const view = createStoreView(store, instance, port, () => port.diverged());
+  return instance.makeRevocable(view, 'snapshots');
 }
 
 /** Notifications about the chunks that a session reads and stores. */
 export interface PutHooks {
   /** Called when the session takes a lease on a checkpoint's root hash. The session may now fetch that checkpoint's chunks. */
-  kept(root: ChunkName): void;
+  onLeased(root: ChunkName): void;
   /** Called when the session has read a chunk from this node's store. */
   read(name: ChunkName): void;
   /** Called with chunks that are being written. */
@@ -47,13 +47,16 @@ export function writableSnapshots(
   port: ViewPort,
   hooks: PutHooks,
 ): SnapshotWriter {
-  const view = viewOf(store, instance, port, () => false, hooks.read);
+  const view = createStoreView(store, instance, port, () => false, hooks.read);
   const lease: SnapshotWriter['lease'] = (root, untilMs) => {
     const taken = view.lease(root, untilMs);
-    if (taken.root !== null) hooks.kept(taken.root);
+    if (taken.root !== null) hooks.onLeased(taken.root);
     return taken;
   };
-  return instance.shown({ ...view, lease, put: putsOf(store, instance, port, hooks) }, 'snapshots');
+  return instance.makeRevocable(
+    { ...view, lease, put: createLimitedPut(store, instance, port, hooks) },
+    'snapshots',
+  );
 }
 
 /**
@@ -62,7 +65,7 @@ export function writableSnapshots(
  * Checkpoint leases are short and must be renewed. When the instance ends its leases are left to expire, so that fetched chunks survive for the next
  * session, which may start after a backoff.
  */
-function viewOf(
+function createStoreView(
   store: SnapshotStore,
   instance: StrategyInstance,
   port: ViewPort,
@@ -82,18 +85,18 @@ function viewOf(
   return {
     manifests: () => (isHidden() ? [] : store.manifests()),
     has: (name) => {
-      const checked = nameOf(name);
+      const checked = parseChunkName(name);
       return !isHidden() && store.has(checked);
     },
     get: (name, done) => {
-      const checked = nameOf(name);
+      const checked = parseChunkName(name);
       if (typeof done !== 'function') throw new TypeError(`${strategy}: get needs a callback`);
       if (reads >= MAX_CHUNK_READS) {
         throw refused(strategy, `${MAX_CHUNK_READS} chunk reads are already in flight`);
       }
       reads += 1;
       const onRead: StoreCallback<Uint8Array | null> = (error, bytes) => {
-        blame(error, port);
+        reportStoreFailure(error, port);
         instance.post(() => {
           reads -= 1;
           instance.call('the callback of get', () => done(error, bytes));
@@ -104,7 +107,7 @@ function viewOf(
       else store.get(checked, onRead);
     },
     lease: (root, untilMs) => {
-      const checked = root === null ? null : nameOf(root);
+      const checked = root === null ? null : parseChunkName(root);
       const held = { until: bounded(untilMs) };
       for (const other of leases) if (other.until <= clock.now()) leases.delete(other);
       if (leases.size >= MAX_LEASES) {
@@ -128,7 +131,7 @@ function viewOf(
   };
 }
 
-function putsOf(
+function createLimitedPut(
   store: SnapshotStore,
   instance: StrategyInstance,
   port: ViewPort,
@@ -136,28 +139,28 @@ function putsOf(
 ): SnapshotWriter['put'] {
   const { strategy } = instance;
   let puts = 0;
-  let underWay = 0;
+  let inFlight = 0;
   return (given, done) => {
     if (typeof done !== 'function') throw new TypeError(`${strategy}: put needs a callback`);
     const chunks = new Map<ChunkName, Uint8Array>();
     let bytes = 0;
     for (const [name, chunk] of given) {
       if (!(chunk instanceof Uint8Array)) throw new TypeError(`${strategy}: a chunk must be bytes`);
-      chunks.set(nameOf(name), chunk);
+      chunks.set(parseChunkName(name), chunk);
       bytes += chunk.length;
     }
-    if (puts >= MAX_PUTS || (puts > 0 && underWay + bytes > MAX_PUT_BYTES)) {
-      throw refused(strategy, `${underWay} bytes of chunks are being written: wait until some are stored`);
+    if (puts >= MAX_PUTS || (puts > 0 && inFlight + bytes > MAX_PUT_BYTES)) {
+      throw refused(strategy, `${inFlight} bytes of chunks are being written: wait until some are stored`);
     }
     const isFresh = [...chunks.keys()].some((name) => !store.has(name));
     puts += 1;
-    underWay += bytes;
+    inFlight += bytes;
     hooks.putting(chunks);
     store.put(chunks, (error) => {
-      blame(error, port);
+      reportStoreFailure(error, port);
       instance.post(() => {
         puts -= 1;
-        underWay -= bytes;
+        inFlight -= bytes;
         if (error === null) hooks.stored(isFresh);
         instance.call('the callback of put', () => done(error));
       });
@@ -166,11 +169,11 @@ function putsOf(
 }
 
 /** @throws RangeError if `name` is not a valid chunk name. */
-function nameOf(name: unknown): ChunkName {
+function parseChunkName(name: unknown): ChunkName {
   return toChunkName(String(name));
 }
 
 /** Reports a fatal store error directly to the group, because the strategy instance may already have ended. */
-function blame(error: SmaltiError | null, port: ViewPort): void {
+function reportStoreFailure(error: SmaltiError | null, port: ViewPort): void {
   if (error?.code === 'STORAGE_FAILED') port.fail(error);
 }

@@ -3,46 +3,47 @@ import type { Clock, Timer } from '@smalti/core';
 /** Fires after a period without progress. It uses one timer, however often progress is recorded. */
 export class StallTimer {
   readonly #clock: Clock;
-  readonly #ms: number;
-  readonly #expired: () => void;
-  #last: number;
-  #still: { readonly since: number; readonly mostMs: number } | null = null;
+  readonly #timeoutMs: number;
+  readonly #onExpired: () => void;
+  #lastProgressAt: number;
+  #suspension: { readonly since: number; readonly maxMs: number } | null = null;
   #timer: Timer | null = null;
 
   constructor(clock: Clock, ms: number, expired: () => void) {
     this.#clock = clock;
-    this.#ms = ms;
-    this.#expired = expired;
-    this.#last = clock.now();
-    this.#arm();
+    this.#timeoutMs = ms;
+    this.#onExpired = expired;
+    this.#lastProgressAt = clock.now();
+    this.#armTimer();
   }
 
   /** Records progress. */
   renew(): void {
-    this.#last = this.#clock.now();
+    this.#lastProgressAt = this.#clock.now();
   }
 
   /** Starts another period after the timer has fired. */
   restart(): void {
     this.renew();
-    this.#arm();
+    this.#armTimer();
   }
 
-  /** Pauses the countdown until `resume`, for at most `mostMs`. Another call during the pause extends it. */
-  suspend(mostMs: number): void {
+  /** Pauses the countdown until `resume`, for at most `maxMs`. Another call during the pause extends it. */
+  suspend(maxMs: number): void {
     const now = this.#clock.now();
-    if (this.#still !== null) this.#last += Math.min(this.#still.mostMs, now - this.#still.since);
-    this.#still = { since: now, mostMs };
+    if (this.#suspension !== null)
+      this.#lastProgressAt += Math.min(this.#suspension.maxMs, now - this.#suspension.since);
+    this.#suspension = { since: now, maxMs };
   }
 
   resume(): void {
-    if (this.#still === null) return;
-    const { since, mostMs } = this.#still;
-    this.#still = null;
-    this.#last += Math.min(mostMs, this.#clock.now() - since);
+    if (this.#suspension === null) return;
+    const { since, maxMs } = this.#suspension;
+    this.#suspension = null;
+    this.#lastProgressAt += Math.min(maxMs, this.#clock.now() - since);
     if (this.#timer === null) return;
     this.#timer.cancel();
-    this.#arm();
+    this.#armTimer();
   }
 
   stop(): void {
@@ -50,16 +51,16 @@ export class StallTimer {
     this.#timer = null;
   }
 
-  #arm(): void {
-    this.#timer = this.#clock.setTimer(Math.max(0, this.#end() - this.#clock.now()), () => {
-      if (this.#clock.now() >= this.#end()) this.#expired();
-      else this.#arm();
+  #armTimer(): void {
+    this.#timer = this.#clock.setTimer(Math.max(0, this.#deadline() - this.#clock.now()), () => {
+      if (this.#clock.now() >= this.#deadline()) this.#onExpired();
+      else this.#armTimer();
     });
   }
 
-  #end(): number {
+  #deadline(): number {
     // Compute the deadline by addition instead of the elapsed time by subtraction: floating-point rounding could otherwise keep the
     // timer from ever expiring.
-    return this.#last + this.#ms + (this.#still?.mostMs ?? 0);
+    return this.#lastProgressAt + this.#timeoutMs + (this.#suspension?.maxMs ?? 0);
   }
 }

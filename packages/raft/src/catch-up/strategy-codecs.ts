@@ -10,12 +10,12 @@ import type { AnyStateSync } from '../api/sync.ts';
 import { MAX_STRATEGIES, MAX_VERSIONS } from './bounds.ts';
 import type { SyncOffer } from './port.ts';
 
-const NAME = /^[A-Za-z0-9._-]{1,64}$/;
+const STRATEGY_NAME_PATTERN = /^[A-Za-z0-9._-]{1,64}$/;
 const MAX_VERSION = 65_535;
 
 /** Returns true for a valid strategy name: 1 to 64 characters of `A-Z a-z 0-9 . _ -`. */
 export function isStrategyName(text: unknown): text is string {
-  return typeof text === 'string' && NAME.test(text);
+  return typeof text === 'string' && STRATEGY_NAME_PATTERN.test(text);
 }
 
 /** Returns true for a valid range: within 1 to 65,535, and with at most `MAX_VERSIONS` versions. */
@@ -30,7 +30,7 @@ export function isVersionRange(min: unknown, max: unknown): boolean {
   );
 }
 
-function bad(text: string, details: Readonly<Record<string, unknown>>): never {
+function throwBadOption(text: string, details: Readonly<Record<string, unknown>>): never {
   throw new SmaltiError('BAD_OPTION', text, { details });
 }
 
@@ -42,9 +42,12 @@ function bad(text: string, details: Readonly<Record<string, unknown>>): never {
  */
 export function checkStrategies(strategies: readonly AnyStateSync[]): void {
   if (strategies.length > MAX_STRATEGIES) {
-    bad(`a group can have at most ${MAX_STRATEGIES} sync strategies, but got ${strategies.length}`, {
-      strategies: strategies.length,
-    });
+    throwBadOption(
+      `a group can have at most ${MAX_STRATEGIES} sync strategies, but got ${strategies.length}`,
+      {
+        strategies: strategies.length,
+      },
+    );
   }
   const names = new Set<string>();
   for (const strategy of strategies) {
@@ -52,27 +55,30 @@ export function checkStrategies(strategies: readonly AnyStateSync[]): void {
     const { name, wireVersions, signature } = strategy;
     if (!isStrategyName(name)) {
       const rule = 'must be 1 to 64 characters of A-Z a-z 0-9 . _ -';
-      bad(`the name of a sync strategy ${rule}, but got ${JSON.stringify(name)?.slice(0, 80)}`, { name });
+      throwBadOption(`the name of a sync strategy ${rule}, but got ${JSON.stringify(name)?.slice(0, 80)}`, {
+        name,
+      });
     }
     if (names.has(name))
-      bad(`two sync strategies are named ${name}: names must be unique in a group`, { name });
+      throwBadOption(`two sync strategies are named ${name}: names must be unique in a group`, { name });
     names.add(name);
     if (!isVersionRange(wireVersions?.min, wireVersions?.max)) {
       const range = `${wireVersions?.min} to ${wireVersions?.max}`;
       const rule = `integers from 1 to ${MAX_VERSION}, min not above max, at most ${MAX_VERSIONS} versions`;
-      bad(`${name}: the wire versions are ${range}, but must be ${rule}`, { name, wireVersions });
+      throwBadOption(`${name}: the wire versions are ${range}, but must be ${rule}`, { name, wireVersions });
     }
-    if (typeof signature !== 'string' || signature === '') bad(`${name}: the signature is empty`, { name });
+    if (typeof signature !== 'string' || signature === '')
+      throwBadOption(`${name}: the signature is empty`, { name });
     for (const method of ['messages', 'createProvider'] as const)
       if (typeof strategy[method] !== 'function') throw missingMethod(`${method} of ${name}`);
   }
 }
 
 /** Checks the strategies of a group whose log is compacted. @throws SmaltiError `BAD_OPTION` if all of them need the whole log. */
-export function requireInstalling(strategies: readonly AnyStateSync[]): void {
+export function requireCheckpointStrategy(strategies: readonly AnyStateSync[]): void {
   if (strategies.some(({ installs }) => installs !== false)) return;
   const names = strategies.map(({ name }) => name);
-  bad(
+  throwBadOption(
     `the log is compacted, so ${names.join(', ')} cannot serve a node that lags far behind; add snapshotSync() to the option sync`,
     { names },
   );
@@ -104,13 +110,13 @@ export class StrategyCodecs {
     return this.#codecs.get(version)?.decode(bytes);
   }
 
-  /** @throws RangeError if the message is longer than `most` bytes, or any error from the strategy's codec. */
-  encode(version: number, message: unknown, most: number): Uint8Array {
+  /** @throws RangeError if the message is longer than `max` bytes, or any error from the strategy's codec. */
+  encode(version: number, message: unknown, max: number): Uint8Array {
     const bytes = this.#codecs.get(version)?.encode(message);
     if (bytes === undefined) throw new RangeError(`${this.name} has no message version ${version}`);
-    if (bytes.length > most) {
+    if (bytes.length > max) {
       throw new RangeError(
-        `${this.name}: a message has ${bytes.length} bytes, but at most ${most} are allowed`,
+        `${this.name}: a message has ${bytes.length} bytes, but at most ${max} are allowed`,
       );
     }
     return bytes;

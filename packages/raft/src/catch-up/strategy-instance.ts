@@ -1,11 +1,11 @@
 import { isThenable, type Settled, type Timer } from '@smalti/core';
 import {
   MAX_INBOX_BYTES,
-  MAX_STARTED,
+  MAX_PENDING_PROMISES,
+  MAX_POLLS_PER_TURN,
   MAX_TIMER_MS,
   MESSAGE_OVERHEAD_BYTES,
   TURN_MS,
-  TURN_POLLS,
 } from './bounds.ts';
 import { refused, revoked } from './errors.ts';
 import type { HostContext } from './host-context.ts';
@@ -36,11 +36,11 @@ export class StrategyInstance {
   readonly #signal: WorkSignal;
   #inbox: { readonly deliver: () => void; readonly cost: number }[] = [];
   #inboxBytes = 0;
-  #due = true;
-  #started = 0;
+  #isPollDue = true;
+  #pendingPromises = 0;
   #timer: Timer | null = null;
   #timerAt = Number.POSITIVE_INFINITY;
-  #over = false;
+  #isEnded = false;
 
   constructor(strategy: string, role: SyncRole, host: HostContext, hooks: InstanceHooks) {
     this.strategy = strategy;
@@ -51,11 +51,11 @@ export class StrategyInstance {
   }
 
   get over(): boolean {
-    return this.#over;
+    return this.#isEnded;
   }
 
   get hasWork(): boolean {
-    return !this.#over && (this.#due || this.#inbox.length > 0);
+    return !this.#isEnded && (this.#isPollDue || this.#inbox.length > 0);
   }
 
   /**
@@ -63,21 +63,21 @@ export class StrategyInstance {
    *
    * @param name the name to report for all members, if they belong to a nested object.
    */
-  shown<T extends object>(members: T, name: string | null = null): T {
-    const { gate } = this.#host;
+  makeRevocable<T extends object>(members: T, name: string | null = null): T {
+    const { guard } = this.#host;
     const shown = {};
     for (const [key, { get, value }] of Object.entries(Object.getOwnPropertyDescriptors(members))) {
       const check = (): void => {
-        if (this.#over) throw revoked(this.strategy, this.role, name ?? key);
+        if (this.#isEnded) throw revoked(this.strategy, this.role, name ?? key);
       };
       const call = (...args: unknown[]): unknown => {
         check();
-        return gate.use(() => value(...args));
+        return guard.runContextCall(() => value(...args));
       };
       const given = typeof value === 'function' ? call : value;
       const guardedGet = (): unknown => {
         check();
-        return get === undefined ? given : gate.use(get);
+        return get === undefined ? given : guard.runContextCall(get);
       };
       Object.defineProperty(shown, key, { get: guardedGet });
     }
@@ -87,7 +87,7 @@ export class StrategyInstance {
   /** Calls a method or callback of the strategy, and passes any error to the hooks. */
   call<T>(method: string, work: () => T): T | typeof THREW {
     try {
-      const answer = this.#host.gate.call(work);
+      const answer = this.#host.guard.call(work);
       if (isPromise(answer)) {
         throw new TypeError(`${method} returned a promise, but must be synchronous: use start`);
       }
@@ -100,35 +100,39 @@ export class StrategyInstance {
 
   /** Queues a callback for the sync host's next `turn`. It is dropped if the instance ends first. */
   post(deliver: () => void): void {
-    this.#put(deliver, 0);
+    this.#enqueue(deliver, 0);
   }
 
   /** Like `post`, for a message of `bytes`. Returns false and drops the message if the queue is full. */
   postMessage(deliver: () => void, bytes: number): boolean {
     const cost = bytes + MESSAGE_OVERHEAD_BYTES;
     if (this.#inboxBytes + cost > MAX_INBOX_BYTES) return false;
-    this.#put(deliver, cost);
+    this.#enqueue(deliver, cost);
     return true;
   }
 
   /** Requests a poll. */
-  poke(): void {
-    if (this.#over || this.#due) return;
-    this.#due = true;
+  requestPoll(): void {
+    if (this.#isEnded || this.#isPollDue) return;
+    this.#isPollDue = true;
     this.#host.wake();
   }
 
   start(work: (signal: AbortSignal) => Promise<unknown>, tag: string): void {
     if (typeof work !== 'function') throw new TypeError(`${this.strategy}: start needs a function`);
-    if (this.#started >= MAX_STARTED) {
-      throw refused(this.strategy, `${MAX_STARTED} promises of this ${this.role} are already pending`, {
-        tag,
-      });
+    if (this.#pendingPromises >= MAX_PENDING_PROMISES) {
+      throw refused(
+        this.strategy,
+        `${MAX_PENDING_PROMISES} promises of this ${this.role} are already pending`,
+        {
+          tag,
+        },
+      );
     }
-    this.#started += 1;
+    this.#pendingPromises += 1;
     const settled = (outcome: Settled): void => {
       this.post(() => {
-        this.#started -= 1;
+        this.#pendingPromises -= 1;
         this.#hooks.completed(tag, outcome);
       });
     };
@@ -152,7 +156,7 @@ export class StrategyInstance {
     this.#timer = clock.setTimer(delay, () => {
       this.#timer = null;
       this.#timerAt = Number.POSITIVE_INFINITY;
-      this.poke();
+      this.requestPoll();
     });
   }
 
@@ -161,48 +165,48 @@ export class StrategyInstance {
     const { clock } = this.#host.port.platform;
     const until = clock.now() + TURN_MS;
     // Callbacks that are queued during this loop wait for the next event loop turn.
-    for (let left = this.#inbox.length; left > 0 && !this.#over; left--) {
+    for (let left = this.#inbox.length; left > 0 && !this.#isEnded; left--) {
       const next = this.#inbox.shift();
       if (next === undefined) break;
       this.#inboxBytes -= next.cost;
-      this.#due = true;
+      this.#isPollDue = true;
       next.deliver();
       if (clock.now() >= until) break;
     }
-    for (let polls = 0; polls < TURN_POLLS && this.#due && !this.#over; polls++) {
-      this.#due = false;
-      if (this.#hooks.poll()) this.#due = true;
+    for (let polls = 0; polls < MAX_POLLS_PER_TURN && this.#isPollDue && !this.#isEnded; polls++) {
+      this.#isPollDue = false;
+      if (this.#hooks.poll()) this.#isPollDue = true;
       if (clock.now() >= until) break;
     }
   }
 
   /** Revokes the context and drops all queued callbacks. */
   end(): void {
-    if (this.#over) return;
-    this.#over = true;
+    if (this.#isEnded) return;
+    this.#isEnded = true;
     this.#timer?.cancel();
     this.#timer = null;
     this.#inbox = [];
     this.#inboxBytes = 0;
     // The signal's listeners are strategy code, so they must go through the gate that prevents re-entrant calls.
-    this.#host.gate.whenFree(() => {
-      this.#host.gate.call(() => this.#signal.abort(revoked(this.strategy, this.role, 'signal')));
+    this.#host.guard.whenFree(() => {
+      this.#host.guard.call(() => this.#signal.abort(revoked(this.strategy, this.role, 'signal')));
     });
   }
 
-  #put(deliver: () => void, cost: number): void {
-    if (this.#over) return;
+  #enqueue(deliver: () => void, cost: number): void {
+    if (this.#isEnded) return;
     this.#inbox.push({ deliver, cost });
     this.#inboxBytes += cost;
     this.#host.wake();
   }
 }
 
-const nothing = (): void => {};
+const noop = (): void => {};
 
 /** Returns true for an unexpected promise, and suppresses its rejection so that it cannot crash the process. */
 export function isPromise(value: unknown): boolean {
   if (!isThenable(value)) return false;
-  Promise.resolve(value).then(nothing, nothing);
+  Promise.resolve(value).then(noop, noop);
   return true;
 }

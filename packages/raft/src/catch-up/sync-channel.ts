@@ -54,7 +54,7 @@ export class SyncChannel {
   }
 
   /** Receives the codecs that the peer can decompress. Releases up to 0.3.0 offer none. */
-  offered(codecs = ''): void {
+  setPeerCodecs(codecs = ''): void {
     const offered = codecs.split(' ');
     this.#codec = this.#deps.platform.compressor?.codecs.find((codec) => offered.includes(codec));
   }
@@ -66,7 +66,7 @@ export class SyncChannel {
     const isCandidate = isFromProvider && this.#codec !== undefined;
     if (this.#outbox.length === 0 && !(isCandidate && this.#policy.shouldCompress(bytes.length)))
       return this.#transmit(message);
-    const cost = costOf(message);
+    const cost = queuedSize(message);
     if (this.#outbox.length > 0 && this.#outboxBytes + cost > MAX_OUTBOX_BYTES) {
       this.#hasRefused = true;
       return false;
@@ -89,20 +89,20 @@ export class SyncChannel {
     }
   }
 
-  receipted(id: number): void {
-    this.#policy.receipted(id, this.#deps.platform.clock.now());
+  recordReceipt(id: number): void {
+    this.#policy.recordReceipt(id, this.#deps.platform.clock.now());
   }
 
   /** Passes a message to the host, after all earlier ones. It is dropped if too many wait to be decompressed. */
   received(message: SyncMessage): void {
     const { receipt: id } = message;
     if (id !== undefined) this.#deps.wire.sendControl(this.#bond, { type: 'sync-receipt', id });
-    if (this.#inbox.length > 0 && this.#inboxBytes + costOf(message) > MAX_INBOX_BYTES) {
+    if (this.#inbox.length > 0 && this.#inboxBytes + queuedSize(message) > MAX_INBOX_BYTES) {
       this.#deliver(message, new Error('too many messages wait to be decompressed'));
       return;
     }
     this.#inbox.push(message);
-    this.#inboxBytes += costOf(message);
+    this.#inboxBytes += queuedSize(message);
     if (this.#inbox.length === 1) this.#drainInbox();
   }
 
@@ -137,7 +137,7 @@ export class SyncChannel {
       this.#isCompressing = false;
       // After an error, the message is sent uncompressed.
       const length = error === null ? bytes.length : plainLength;
-      if (this.#policy.compressed(plainLength, length))
+      if (this.#policy.recordCompression(plainLength, length))
         outgoing.message = { ...message, codec, plainLength, bytes };
       this.flush();
       if (!this.#hasRefused) return;
@@ -175,7 +175,7 @@ export class SyncChannel {
   }
 
   #finishFirst(message: SyncMessage, error?: Error): void {
-    this.#inboxBytes -= costOf(this.#inbox.shift() as SyncMessage);
+    this.#inboxBytes -= queuedSize(this.#inbox.shift() as SyncMessage);
     this.#deliver(message, error);
   }
 
@@ -184,7 +184,7 @@ export class SyncChannel {
   }
 }
 
-function costOf({ bytes }: SyncMessage): number {
+function queuedSize({ bytes }: SyncMessage): number {
   return bytes.length + MESSAGE_OVERHEAD_BYTES;
 }
 
@@ -197,7 +197,7 @@ export class SyncChannels {
     this.#deps = deps;
   }
 
-  of(bond: Bond): SyncChannel {
+  forBond(bond: Bond): SyncChannel {
     const channel = this.#channels.get(bond) ?? new SyncChannel(bond, this.#deps);
     this.#channels.set(bond, channel);
     return channel;

@@ -14,7 +14,7 @@ export class SyncCounters {
   readonly #bySource = new Map<PeerId, number>();
 
   /** Adds to a peer's count. At most 1,024 peers are tracked, because a report can contain any name. */
-  kept(peer: PeerId, count: number): void {
+  addFromSource(peer: PeerId, count: number): void {
     const before = this.#bySource.get(peer);
     if (before === undefined && this.#bySource.size >= MAX_REPORTED_PEERS) return;
     this.#bySource.set(peer, (before ?? 0) + count);

@@ -11,16 +11,16 @@ import type { AnyStateSync, SyncStatus } from '../api/sync.ts';
 import type { SyncSessionEvent } from '../driver/driver.ts';
 import type { SessionEnd } from '../engine/io.ts';
 import { CatchUp } from './catch-up.ts';
-import { reasonOf } from './errors.ts';
+import { errorMessage } from './errors.ts';
 import type { HostContext } from './host-context.ts';
 import { HostedProvider } from './hosted-provider.ts';
 import { LimitedWarnings } from './limited-warnings.ts';
 import { PeerVersions } from './peer-versions.ts';
 import type { EngineSession, SyncEnvelope, SyncOffer, SyncPort } from './port.ts';
-import { Gate } from './reentrancy-guard.ts';
+import { ReentrancyGuard } from './reentrancy-guard.ts';
 import { checkStrategies, isStrategyName, StrategyCodecs } from './strategy-codecs.ts';
 import { SyncCounters } from './sync-counters.ts';
-import { decodeFed } from './sync-entry-payload.ts';
+import { decodeSyncEntry } from './sync-entry-payload.ts';
 
 export interface SyncHostOptions {
   /**
@@ -39,12 +39,12 @@ export const DEFAULT_STALL_MS = 30_000;
  * Hosts a group's sync strategies on one node. Each strategy has a provider for the group's lifetime. Sessions run one at a time while this
  * node lacks committed entries that the leader does not have in memory.
  *
- * Strategies are called only from `turn`, except for `createProvider` (in the constructor), `marker` (in `fed`), `safeToPrunePrefix` (in
+ * Strategies are called only from `turn`, except for `createProvider` (in the constructor), `marker` (in `onSyncEntryApplied`), `safeToPrunePrefix` (in
  * `safeToPrune`) and `close`. Errors from strategies are caught, except those from `createProvider` and `messages`.
  */
 export class SyncHost {
   readonly #port: SyncPort;
-  readonly #gate: Gate;
+  readonly #gate: ReentrancyGuard;
   readonly #warnings: LimitedWarnings;
   readonly #peers: PeerVersions;
   readonly #counters = new SyncCounters();
@@ -52,13 +52,13 @@ export class SyncHost {
   readonly #catchUp: CatchUp;
   readonly #needsWholeLog: boolean;
   /** The names of strategies that this node lacks. The node ignores their entries, and has already logged that for each name in this set. */
-  readonly #absent = new Set<string>();
+  readonly #unknownStrategies = new Set<string>();
   /** Engine events that wait for the end of the event loop turn, because a strategy must never run during an engine step. */
   #events: SyncSessionEvent[] = [];
   /** The entries that strategies have submitted with `feed` in this event loop turn. */
-  #fed: EntryDraft[] = [];
+  #pendingDrafts: EntryDraft[] = [];
   #committed: Cursor = ORIGIN;
-  #turning = false;
+  #isInTurn = false;
   #closed = false;
   #nextTurn = false;
 
@@ -75,36 +75,37 @@ export class SyncHost {
       throw new SmaltiError('BAD_OPTION', text, { details: { option: 'stallMs', value: stallMs } });
     }
     this.#port = port;
-    this.#gate = new Gate((work) => port.platform.scheduler.endOfTurn(work));
+    this.#gate = new ReentrancyGuard((work) => port.platform.scheduler.endOfTurn(work));
     this.#warnings = new LimitedWarnings(port.platform.clock, port.platform.logger);
-    const ways = strategies.map((strategy) => ({ strategy, codecs: new StrategyCodecs(strategy) }));
-    const offers = Object.freeze(ways.map(({ codecs }) => codecs.offer));
+    const withCodecs = strategies.map((strategy) => ({ strategy, codecs: new StrategyCodecs(strategy) }));
+    const offers = Object.freeze(withCodecs.map(({ codecs }) => codecs.offer));
     const namesOf = (select: (strategy: AnyStateSync) => boolean) =>
       new Set(strategies.filter(select).map(({ name }) => name));
     this.#peers = new PeerVersions(port, this.#warnings, {
       offers,
-      naming: namesOf(({ signature }) => options.namedBy?.includes(signature) ?? true),
+      inGroupId: namesOf(({ signature }) => options.namedBy?.includes(signature) ?? true),
       installing: namesOf(({ installs }) => installs === true),
     });
     this.#needsWholeLog = strategies.every(({ installs }) => installs === false);
     const host: HostContext = {
       port,
-      gate: this.#gate,
+      guard: this.#gate,
       warnings: this.#warnings,
       peers: this.#peers,
       feed: (draft) => {
-        this.#fed.push(draft);
+        this.#pendingDrafts.push(draft);
         this.#wake();
       },
       wake: () => this.#wake(),
     };
-    this.#catchUp = new CatchUp(host, ways, stallMs, this.#counters);
+    this.#catchUp = new CatchUp(host, withCodecs, stallMs, this.#counters);
     try {
-      for (const { strategy, codecs } of ways) {
+      for (const { strategy, codecs } of withCodecs) {
         const { name } = codecs;
         const provider = new HostedProvider(strategy, codecs, host, {
-          handedBack: (message, sender, bytes) => this.#catchUp.receive(name, message, sender, bytes),
-          unreadable: (sender) => this.#catchUp.unreadable(name, sender),
+          onUnconsumedMessage: (message, sender, bytes) =>
+            this.#catchUp.receive(name, message, sender, bytes),
+          unreadable: (sender) => this.#catchUp.onUnreadableMessage(name, sender),
           dropped: () => {
             this.#counters.dropped += 1;
           },
@@ -122,30 +123,30 @@ export class SyncHost {
   bonded(peer: PeerId): void {
     if (this.#closed) return;
     this.#peers.bonded(peer);
-    this.#pokeAll();
+    this.#requestAllPolls();
   }
 
   unbonded(peer: PeerId): void {
     if (this.#closed) return;
     this.#peers.unbonded(peer);
-    this.#pokeAll();
+    this.#requestAllPolls();
   }
 
   /** Called while a slow message arrives on a peer's bulk lane. */
-  arriving(peer: PeerId): void {
-    if (!this.#closed) this.#catchUp.arriving(peer);
+  onBytesArriving(peer: PeerId): void {
+    if (!this.#closed) this.#catchUp.onBytesArriving(peer);
   }
 
   /** Called when a peer's full bulk lane accepts messages again. */
   writable(_peer: PeerId): void {
-    if (!this.#closed) this.#pokeAll();
+    if (!this.#closed) this.#requestAllPolls();
   }
 
   /** Receives a peer's strategies and versions. With `ask`, the peer requests ours. */
   offered(sender: PeerId, offers: readonly SyncOffer[], ask: boolean): void {
     if (this.#closed) return;
     this.#peers.offered(sender, offers, ask);
-    this.#pokeAll();
+    this.#requestAllPolls();
   }
 
   /** Receives a peer's message, and takes ownership of its bytes. */
@@ -155,11 +156,11 @@ export class SyncHost {
     const provider = this.#providers.get(strategy);
     if (provider === undefined) {
       const name = isStrategyName(strategy) ? strategy : 'with an invalid name';
-      this.#drop(sender, sender, `is for strategy ${name}, which this node does not have`);
+      this.#dropMessage(sender, sender, `is for strategy ${name}, which this node does not have`);
       return;
     }
     if (!this.#peers.sharesSignature(sender, provider.offer)) {
-      this.#drop(
+      this.#dropMessage(
         sender,
         `${sender} ${strategy}`,
         `is for strategy ${strategy}, whose signature differs on this node`,
@@ -169,7 +170,7 @@ export class SyncHost {
     const { min, max } = provider.offer;
     if (version >= min && version <= max) provider.receive(sender, envelope);
     else
-      this.#drop(
+      this.#dropMessage(
         sender,
         `${sender} ${strategy}`,
         `is for ${strategy} version ${version}, but this node supports ${min} to ${max}`,
@@ -184,27 +185,27 @@ export class SyncHost {
   }
 
   /** Called right after a `sync` entry is applied, while the state machine is at exactly that position. */
-  fed(payload: Uint8Array, at: Cursor): void {
+  onSyncEntryApplied(payload: Uint8Array, at: Cursor): void {
     if (this.#closed) return;
     try {
-      const { strategy, bytes } = decodeFed(payload);
+      const { strategy, bytes } = decodeSyncEntry(payload);
       const provider = this.#providers.get(strategy);
       if (provider !== undefined) {
         provider.marker(Uint8Array.from(bytes), at);
         return;
       }
-      if (this.#absent.has(strategy)) return;
-      this.#absent.add(strategy);
+      if (this.#unknownStrategies.has(strategy)) return;
+      this.#unknownStrategies.add(strategy);
       const text = `ignoring the entries of the sync strategy ${strategy}, which this node does not have`;
       this.#port.platform.logger.info(text, { strategy, index: at.index });
     } catch (error) {
-      const text = `ignoring strategy entry ${at.index}, which cannot be decoded: ${reasonOf(error)}`;
+      const text = `ignoring strategy entry ${at.index}, which cannot be decoded: ${errorMessage(error)}`;
       this.#warnings.warn('fed', text, { index: at.index });
     }
   }
 
   /** Queues an event of the engine's session. Called during an engine step. */
-  session(event: SyncSessionEvent): void {
+  queueSessionEvent(event: SyncSessionEvent): void {
     this.#events.push(event);
     this.#port.wake();
   }
@@ -216,7 +217,7 @@ export class SyncHost {
 
   /** Called when the session's target position, or its ceiling (the highest index that it may append), has risen. */
   sessionMoved(): void {
-    if (!this.#closed) this.#catchUp.poke();
+    if (!this.#closed) this.#catchUp.requestPoll();
   }
 
   /** Called when the engine has buffered entries from the leader, to append after the session. */
@@ -226,13 +227,13 @@ export class SyncHost {
 
   /** Called when the engine has ended the session of this epoch. */
   sessionOver(epoch: number, why: SessionEnd): void {
-    if (!this.#closed) this.#catchUp.over(epoch, why);
+    if (!this.#closed) this.#catchUp.endEpisode(epoch, why);
   }
 
   /** Returns the index up to which all strategies allow compaction, or null if they allow none. */
   safeToPrune(): Index | null {
     // Strategies must not be called re-entrantly.
-    if (this.#closed || this.#gate.held || this.#needsWholeLog) return null;
+    if (this.#closed || this.#gate.isHeld || this.#needsWholeLog) return null;
     const prefixes = [...this.#providers.values()]
       .map((provider) => provider.safeToPrune())
       .filter((through) => through !== null);
@@ -249,16 +250,16 @@ export class SyncHost {
 
   /** Runs due callbacks and polls, within the limits. Called at the end of the event loop turn, after `port.wake()`. */
   turn(): void {
-    if (this.#closed || this.#turning) return;
+    if (this.#closed || this.#isInTurn) return;
     for (const event of this.#events.splice(0)) this.#dispatch(event);
-    this.#catchUp.settle();
-    if (!this.#gate.held) {
-      this.#turning = true;
+    this.#catchUp.notifyDurableAppends();
+    if (!this.#gate.isHeld) {
+      this.#isInTurn = true;
       for (const provider of this.#providers.values()) provider.run();
       this.#catchUp.turn();
-      this.#turning = false;
+      this.#isInTurn = false;
     }
-    const fed = this.#port.holdsLog?.() ? [] : this.#fed.splice(0);
+    const fed = this.#port.holdsLog?.() ? [] : this.#pendingDrafts.splice(0);
     if (fed.length > 0 && this.#port.leads()) this.#port.propose(fed);
     if (this.#closed || this.#nextTurn || !this.#hasWork()) return;
     this.#nextTurn = true;
@@ -301,19 +302,19 @@ export class SyncHost {
 
   /** Work that becomes due during `turn` waits for the next event loop turn, so that I/O can run in between. */
   #wake(): void {
-    if (!this.#closed && !this.#turning) this.#port.wake();
+    if (!this.#closed && !this.#isInTurn) this.#port.wake();
   }
 
   #hasWork(): boolean {
     return this.#catchUp.hasWork || [...this.#providers.values()].some(({ instance }) => instance.hasWork);
   }
 
-  #pokeAll(): void {
-    for (const { instance } of this.#providers.values()) instance.poke();
-    this.#catchUp.poke();
+  #requestAllPolls(): void {
+    for (const { instance } of this.#providers.values()) instance.requestPoll();
+    this.#catchUp.requestPoll();
   }
 
-  #drop(peer: PeerId, key: string, why: string): void {
+  #dropMessage(peer: PeerId, key: string, why: string): void {
     this.#counters.dropped += 1;
     this.#warnings.warn(`dropped ${key}`, `dropped a sync message from ${peer}: it ${why}`, { peer });
   }

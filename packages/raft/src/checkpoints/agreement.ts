@@ -15,7 +15,7 @@ import {
 } from '@smalti/core';
 import type { GroupContext } from '../context/context.ts';
 import { hasQuorum, quorumIsLost, votersOf } from '../engine/state/quorum.ts';
-import type { Reports } from '../members/member-reports.ts';
+import type { MemberReports } from '../members/member-reports.ts';
 import type { CheckpointsInLog, OpenMarker } from './checkpoints-in-log.ts';
 import { type MarkerRules, msUntilMarker } from './marker-policy.ts';
 
@@ -45,14 +45,14 @@ export class Agreement {
   /** Returns the size of the newest checkpoint, or 0. */
   readonly #stateBytes: () => number;
   readonly #checkpointsInLog: () => CheckpointsInLog;
-  readonly #reports: Reports;
+  readonly #reports: MemberReports;
   /** The checkpoint marker or outcome entry that this leader has proposed and not yet applied. */
-  #written: { readonly index: Index; readonly term: Term } | null = null;
+  #pendingEntry: { readonly index: Index; readonly term: Term } | null = null;
   /**
    * When this leader last saw progress on the checkpoint that awaits agreement, and the highest progress that each voter has reported
    * for it.
    */
-  #known: {
+  #lastProgress: {
     readonly index: Index;
     readonly term: Term;
     since: number;
@@ -65,7 +65,7 @@ export class Agreement {
   constructor(
     rules: AgreementRules,
     checkpointsInLog: () => CheckpointsInLog,
-    reports: Reports,
+    reports: MemberReports,
     context: AgreementContext,
     skipsAcross: (index: Index) => boolean,
     stateBytes: () => number,
@@ -84,13 +84,13 @@ export class Agreement {
     const applied = this.#context.applied();
     // Once this leader has applied an entry of its own term, it has applied everything that earlier leaders wrote.
     if (!this.#context.consensus.leads || applied.term !== term) return Number.POSITIVE_INFINITY;
-    const written = this.#written;
+    const written = this.#pendingEntry;
     if (written !== null && written.term === term && written.index > applied.index) {
       return Number.POSITIVE_INFINITY;
     }
-    this.#written = null;
-    const { open } = this.#checkpointsInLog();
-    return open === null ? this.#mark(now) : this.#decide(open, term, now);
+    this.#pendingEntry = null;
+    const { openMarker } = this.#checkpointsInLog();
+    return openMarker === null ? this.#proposeMarkerIfDue(now) : this.#decide(openMarker, term, now);
   }
 
   #decide(open: OpenMarker, term: Term, now: number): number {
@@ -98,54 +98,56 @@ export class Agreement {
     // A skip entry after the checkpoint marker entry cancels a command before it. A replica that applied the marker before it knew of
     // the skip entry took a snapshot that includes the skipped command. Even if a majority took such a snapshot, the other replicas must
     // not be repaired to that state.
-    if (this.#skipsAcross(marker)) return this.#close({ verdict: 'abandoned', marker });
-    const verdict = verdictOf(open.configuration, this.#reports.of(marker));
+    if (this.#skipsAcross(marker)) return this.#proposeOutcome({ verdict: 'abandoned', marker });
+    const verdict = tallyReports(open.configuration, this.#reports.rootsAt(marker));
     if (verdict.type !== 'pending') this.#backoff = null;
-    if (verdict.type === 'agreed') return this.#close({ verdict: 'agreed', marker, root: verdict.root });
-    if (verdict.type === 'disputed') return this.#close({ verdict: 'disputed', marker });
+    if (verdict.type === 'agreed')
+      return this.#proposeOutcome({ verdict: 'agreed', marker, root: verdict.root });
+    if (verdict.type === 'disputed') return this.#proposeOutcome({ verdict: 'disputed', marker });
     if (quorumIsLost(open.configuration, (key) => this.#reportsNoRoot(key, marker))) {
-      const waitMs = this.#close({ verdict: 'abandoned', marker });
+      const waitMs = this.#proposeOutcome({ verdict: 'abandoned', marker });
       const failures = this.#backoff?.failures ?? 0;
       const until = now + backoffMs(FIRST_BACKOFF_MS, failures, this.#rules.abandonMs);
-      if (this.#written !== null) this.#backoff = { failures: failures + 1, until };
+      if (this.#pendingEntry !== null) this.#backoff = { failures: failures + 1, until };
       return waitMs;
     }
-    if (this.#known?.index !== marker || this.#known.term !== term) {
-      this.#known = { index: marker, term, since: now, progress: new Map() };
+    if (this.#lastProgress?.index !== marker || this.#lastProgress.term !== term) {
+      this.#lastProgress = { index: marker, term, since: now, progress: new Map() };
     }
     // Only a new maximum counts as progress. Otherwise a voter that restarts its work again and again would keep the checkpoint open
     // forever.
     for (const voter of votersOf(open.configuration)) {
       const progress = this.#reports.get(voter)?.progress ?? 0;
-      if (progress <= (this.#known.progress.get(voter) ?? 0)) continue;
-      this.#known.progress.set(voter, progress);
-      this.#known.since = now;
+      if (progress <= (this.#lastProgress.progress.get(voter) ?? 0)) continue;
+      this.#lastProgress.progress.set(voter, progress);
+      this.#lastProgress.since = now;
     }
-    const leftMs = this.#known.since + this.#rules.abandonMs - now;
-    return leftMs > 0 ? leftMs : this.#close({ verdict: 'abandoned', marker });
+    const leftMs = this.#lastProgress.since + this.#rules.abandonMs - now;
+    return leftMs > 0 ? leftMs : this.#proposeOutcome({ verdict: 'abandoned', marker });
   }
 
   /** Returns true if the voter will report no root hash for the marker. A voter that has disconnected may restart and succeed. */
   #reportsNoRoot(voter: MemberKey, marker: Index): boolean {
-    const report = this.#reports.present(voter);
+    const report = this.#reports.getCurrent(voter);
     return report !== null && (report.gaveUp === marker || report.format === 0);
   }
 
-  #close(outcome: CheckpointOutcome): number {
-    return this.#write({ kind: EntryKind.outcome, payload: encodeOutcome(outcome) });
+  #proposeOutcome(outcome: CheckpointOutcome): number {
+    return this.#propose({ kind: EntryKind.outcome, payload: encodeOutcome(outcome) });
   }
 
-  #mark(now: number): number {
+  #proposeMarkerIfDue(now: number): number {
     if (this.#backoff !== null && now < this.#backoff.until) return this.#backoff.until - now;
-    const { markerIndex, markerTime, newsAt, bytes, entries, configuration } = this.#checkpointsInLog();
+    const { markerIndex, markerTime, lastChangeIndex, bytes, entries, configuration } =
+      this.#checkpointsInLog();
     const leftMs = msUntilMarker(this.#rules, {
       markerIndex,
       markerTime,
-      newsAt,
+      lastChangeIndex,
       bytes,
       entries,
       stateBytes: this.#stateBytes,
-      wanted: this.#reports.wanted,
+      wanted: this.#reports.wantedIndex,
       wroteAt: this.#wroteAt,
       now,
       groupTime: this.#context.consensus.groupTime,
@@ -154,15 +156,15 @@ export class Agreement {
     const marker = markerFor(configuration, this.#reports, this.#rules.format);
     // No checkpoint marker entry can be written now, but further reports from members may change that.
     if (marker === null) return Number.POSITIVE_INFINITY;
-    const waitMs = this.#write({ kind: EntryKind.marker, payload: encodeMarker(marker) });
-    if (this.#written !== null) this.#wroteAt = now;
+    const waitMs = this.#propose({ kind: EntryKind.marker, payload: encodeMarker(marker) });
+    if (this.#pendingEntry !== null) this.#wroteAt = now;
     return waitMs;
   }
 
-  #write(draft: EntryDraft): number {
+  #propose(draft: EntryDraft): number {
     const entry = this.#context.propose([draft])?.[0];
     if (entry === undefined) return RETRY_DELAY_MS;
-    this.#written = { index: entry.index, term: entry.term };
+    this.#pendingEntry = { index: entry.index, term: entry.term };
     return Number.POSITIVE_INFINITY;
   }
 }
@@ -174,7 +176,7 @@ export class Agreement {
  */
 export function markerFor(
   configuration: Configuration,
-  reports: Pick<Reports, 'get'>,
+  reports: Pick<MemberReports, 'get'>,
   format: CheckpointFormat,
 ): Marker | null {
   const formats = votersOf(configuration).map((key) => reports.get(key)?.format ?? 0);
@@ -195,7 +197,10 @@ export type Verdict =
  * joint configuration). The leader has no special weight: if its root hash differs, the leader itself has diverged. Learners do not
  * count.
  */
-export function verdictOf(configuration: Configuration, reports: ReadonlyMap<MemberKey, ChunkName>): Verdict {
+export function tallyReports(
+  configuration: Configuration,
+  reports: ReadonlyMap<MemberKey, ChunkName>,
+): Verdict {
   const roots = new Set(reports.values());
   for (const root of roots) {
     if (hasQuorum(configuration, (key) => reports.get(key) === root)) return { type: 'agreed', root };

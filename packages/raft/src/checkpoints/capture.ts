@@ -18,7 +18,7 @@ import {
 import type { GenesisEntry } from '../bootstrap/bootstrap.ts';
 
 /** An immutable snapshot of this replica's state, right after an entry was applied. */
-export interface Captured {
+export interface CapturedState {
   /** The position of that entry. It is a checkpoint marker entry, unless the checkpoint is private. */
   readonly at: Cursor;
   /** The input from which the checkpoint is split into chunks. */
@@ -50,10 +50,10 @@ export interface StateComponents {
  *
  * @throws any error from the state machine. Nothing needs to be released then.
  */
-export function captureState(deps: StateComponents, marker: Marker, entry: Entry): Captured {
+export function captureState(deps: StateComponents, marker: Marker, entry: Entry): CapturedState {
   const { machine, version, genesisEntry, hasher } = deps;
   const at = { index: entry.index, term: entry.term };
-  const header = headerOf(deps, marker.format, at, entry.stamp);
+  const header = createHeader(deps, marker.format, at, entry.stamp);
   const snapshot = machine.createSnapshot(version);
   const sessions = deps.sessions.capture();
   const sections = new Map<string, ItemSource>([
@@ -78,8 +78,8 @@ export function captureMachine(
   format: CheckpointFormat,
   at: Cursor,
   time: number,
-): Captured {
-  const header = headerOf(deps, format, at, time);
+): CapturedState {
+  const header = createHeader(deps, format, at, time);
   const snapshot = deps.machine.createSnapshot(deps.version);
   return {
     at,
@@ -90,7 +90,7 @@ export function captureMachine(
   };
 }
 
-function headerOf(
+function createHeader(
   deps: StateComponents,
   format: CheckpointFormat,
   at: Cursor,

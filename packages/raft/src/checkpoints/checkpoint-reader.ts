@@ -22,7 +22,7 @@ import {
 } from '@smalti/core';
 import { call, nextTurn, type Steps } from '@smalti/core/steps';
 import { type GenesisEntry, openGenesisEntry } from '../bootstrap/bootstrap.ts';
-import { configurationOf } from '../engine/log/log.ts';
+import { decodeEntryConfiguration } from '../engine/log/log.ts';
 
 /** The milliseconds of reading after which the reader yields to the event loop. */
 const SLICE_MS = 5;
@@ -43,15 +43,15 @@ export class CheckpointReader {
   readonly #deps: CheckpointReaderDeps;
   readonly #anchor: Anchor;
   /** Returns true once the result is no longer needed. */
-  readonly #over: () => boolean;
-  #turnAt: number;
+  readonly #isCancelled: () => boolean;
+  #sliceStartedAt: number;
   #rootBytes = 0;
 
   constructor(deps: CheckpointReaderDeps, anchor: Anchor, over: () => boolean) {
     this.#deps = deps;
     this.#anchor = anchor;
-    this.#over = over;
-    this.#turnAt = deps.clock.now();
+    this.#isCancelled = over;
+    this.#sliceStartedAt = deps.clock.now();
   }
 
   get title(): string {
@@ -70,7 +70,7 @@ export class CheckpointReader {
     const root = openRoot(name, bytes, this.#deps.hasher);
     this.#rootBytes = bytes.length;
     if (sameCursor(root.anchor, this.#anchor.at)) return root;
-    throw this.#wrong(`its root is for ${showCursor(root.anchor)}`);
+    throw this.#invalidContentError(`its root is for ${showCursor(root.anchor)}`);
   }
 
   /** Reads the genesis entry of the checkpoint's cluster. */
@@ -82,15 +82,15 @@ export class CheckpointReader {
     const genesisEntry = openGenesisEntry(frame, this.#deps.hasher);
     const { cluster, group } = genesisEntry.genesis;
     if (cluster === root.cluster && group === root.group) return genesisEntry;
-    throw this.#wrong('its genesis entry belongs to another group');
+    throw this.#invalidContentError('its genesis entry belongs to another group');
   }
 
   /** Returns the entry that holds the active configuration at the checkpoint's index. */
   configuration(root: CheckpointRoot, genesisEntry: GenesisEntry): Entry {
     const [entry, ...more] = genesisEntry.framer.open(root.configuration.slice());
     const fits = entry !== undefined && more.length === 0 && entry.index <= root.anchor.index;
-    if (fits && configurationOf(entry) !== null) return entry;
-    throw this.#wrong('its configuration is invalid');
+    if (fits && decodeEntryConfiguration(entry) !== null) return entry;
+    throw this.#invalidContentError('its configuration is invalid');
   }
 
   /** Passes a section's items to `take`, in order. Those that can be read in place go to `takeFrom` instead, if it is given. */
@@ -101,7 +101,7 @@ export class CheckpointReader {
     takeFrom?: (items: ItemCursor) => void,
   ): Steps<void> {
     const section = root.sections.find((each) => each.name === name);
-    if (section === undefined) throw this.#wrong(`it has no section ${name}`);
+    if (section === undefined) throw this.#invalidContentError(`it has no section ${name}`);
     const walk: Walk = walkTree(section, root.format, this.#deps.hasher);
     let answer: WalkAnswer;
     for (let step = walk.next(); step.done !== true; step = walk.next(answer)) {
@@ -112,13 +112,13 @@ export class CheckpointReader {
       } else {
         answer = yield* this.#get(step.value.get);
       }
-      yield* this.#breathe();
+      yield* this.#yieldIfDue();
     }
   }
 
   /** Calls `step` until it returns true, and yields to the event loop regularly. */
   *repeat(step: () => boolean): Steps<void> {
-    while (!step()) yield* this.#breathe();
+    while (!step()) yield* this.#yieldIfDue();
   }
 
   /** Converts an error for callers. An error about damage names the damaged chunk. */
@@ -128,25 +128,25 @@ export class CheckpointReader {
       return new SmaltiError('STORAGE_CORRUPT', text, { details: { part: error.part }, cause: error });
     }
     const isOfBytes = error instanceof DecodeError || error instanceof RangeError;
-    return isOfBytes ? this.#wrong(error.message) : error;
+    return isOfBytes ? this.#invalidContentError(error.message) : error;
   }
 
   *#get(names: readonly ChunkName[]): Steps<readonly (Uint8Array | null)[]> {
     const found = yield* getChunks(this.#deps.store, names);
-    this.#turnAt = this.#deps.clock.now();
+    this.#sliceStartedAt = this.#deps.clock.now();
     return found;
   }
 
-  *#breathe(): Steps<void> {
-    if (this.#over()) throw new SmaltiError('ABORTED', `${this.title}: it is no longer needed`);
+  *#yieldIfDue(): Steps<void> {
+    if (this.#isCancelled()) throw new SmaltiError('ABORTED', `${this.title}: it is no longer needed`);
     const { clock, scheduler } = this.#deps;
-    if (clock.now() - this.#turnAt < SLICE_MS) return;
+    if (clock.now() - this.#sliceStartedAt < SLICE_MS) return;
     yield* nextTurn(scheduler);
-    this.#turnAt = clock.now();
+    this.#sliceStartedAt = clock.now();
   }
 
   /** The content matches the agreed root hash, so the invalid content comes from a bug, and fetching the chunk again would not help. */
-  #wrong(what: string): SmaltiError {
+  #invalidContentError(what: string): SmaltiError {
     const text = `${this.title} is invalid: ${what}`;
     return new SmaltiError('STORAGE_CORRUPT', text, { details: { part: this.#anchor.root } });
   }

@@ -1,26 +1,26 @@
 import { type Anchor, type Index, onAbort, type SmaltiError } from '@smalti/core';
 import { aborted, callError } from '../api/errors.ts';
 
-interface Take {
-  readonly wanted: Index;
+interface Waiter {
+  readonly wantedIndex: Index;
   readonly settle: (error: SmaltiError | null, anchor: Anchor | null) => void;
 }
 
 /** The callers on this node that wait for a checkpoint. */
 export class CheckpointWaiters {
-  readonly #waiting = new Set<Take>();
+  readonly #waiting = new Set<Waiter>();
 
   /** The highest index that a waiter needs in a checkpoint, or 0. */
-  get wanted(): Index {
-    return Math.max(0, ...[...this.#waiting].map((take) => take.wanted)) as Index;
+  get wantedIndex(): Index {
+    return Math.max(0, ...[...this.#waiting].map((take) => take.wantedIndex)) as Index;
   }
 
   /** Resolves with the first checkpoint at or after `wanted`. */
-  open(wanted: Index, signal: AbortSignal | undefined): Promise<Anchor> {
+  waitForCheckpoint(wanted: Index, signal: AbortSignal | undefined): Promise<Anchor> {
     return new Promise((resolve, reject) => {
       if (signal?.aborted) return reject(aborted('none'));
-      const take: Take = {
-        wanted,
+      const take: Waiter = {
+        wantedIndex: wanted,
         settle: (error, anchor) => {
           this.#waiting.delete(take);
           unsubscribe();
@@ -34,14 +34,14 @@ export class CheckpointWaiters {
   }
 
   /** Resolves waiters with a checkpoint that is agreed and completely stored. */
-  kept(anchor: Anchor): void {
-    for (const take of [...this.#waiting]) if (take.wanted <= anchor.at.index) take.settle(null, anchor);
+  resolveWith(anchor: Anchor): void {
+    for (const take of [...this.#waiting]) if (take.wantedIndex <= anchor.at.index) take.settle(null, anchor);
   }
 
   /** Rejects the waiters that depended on the checkpoint at log index `marker`. */
   failed(marker: Index, why: string): void {
     for (const take of [...this.#waiting]) {
-      if (take.wanted > marker) continue;
+      if (take.wantedIndex > marker) continue;
       const text = `the checkpoint at ${marker} failed on this node: ${why}`;
       take.settle(callError('CHECKPOINT_FAILED', text, 'none'), null);
     }

@@ -13,18 +13,25 @@ import {
 } from '@smalti/core';
 import { call, run, type Steps, TimeSlice, yieldToForeground } from '@smalti/core/steps';
 import type { GroupContext } from '../context/context.ts';
-import type { Captured } from './capture.ts';
+import type { CapturedState } from './capture.ts';
 import { ChunkBatches } from './chunk-batches.ts';
 import type { Pager } from './pager.ts';
 
-/** The dependencies and callbacks of {@link Cutting}. */
-export interface CuttingDeps {
+/** The dependencies and callbacks of {@link CheckpointWriter}. */
+export interface CheckpointWriterDeps {
   readonly context: Pick<GroupContext, 'platform' | 'note' | 'fail' | 'wake'>;
   readonly store: SnapshotStore;
   /** Null without paging. */
   readonly pager: Pick<
     Pager,
-    'damage' | 'isWaiting' | 'stored' | 'failed' | 'lost' | 'checkAll' | 'differs' | 'rebuildsAfter'
+    | 'damage'
+    | 'isWaiting'
+    | 'stored'
+    | 'failed'
+    | 'onChunkLost'
+    | 'checkAll'
+    | 'onRootMismatch'
+    | 'rebuildsAfter'
   > | null;
   /** A cap on the bytes of state that are read per second. */
   readonly bytesPerSecond: number;
@@ -36,13 +43,13 @@ export interface CuttingDeps {
    * Called when all chunks are stored. The manifest is committed too, unless the store has a different one at that position.
    * The chunks are leased until this call returns.
    */
-  cut(manifest: Manifest): void;
+  onStored(manifest: Manifest): void;
   /** Called when the checkpoint has failed, because of the state machine or the store. */
-  gaveUp(at: Cursor, why: string): void;
+  onFailed(at: Cursor, why: string): void;
 }
 
 /** The progress of the current checkpoint, for the status. */
-export interface CuttingProgress {
+export interface WriteProgress {
   readonly at: Cursor;
   /** The bytes of state processed so far, including those that are unchanged since the last checkpoint. */
   readonly bytes: number;
@@ -56,16 +63,16 @@ const TURN_BYTES = 128 * 1024;
 /** The time limit per event loop turn, for state machines with expensive items. The current step and the store's own work add to it. */
 const TURN_MS = 1;
 const LEASE_MS = 120_000;
-const RENEW_MS = 10_000;
+const LEASE_RENEW_MS = 10_000;
 /** The retry interval while the disk is full. */
-const FULL_MS = 5_000;
+const DISK_FULL_RETRY_MS = 5_000;
 
 interface Job {
-  readonly captured: Captured;
+  readonly captured: CapturedState;
   /** When the state snapshot was taken. */
   readonly since: number;
   bytes: number;
-  over: boolean;
+  isEnded: boolean;
   lease: SnapshotLease | null;
   renewed: number;
   /** The pauses in progress: one for the rate cap, and one for a full disk. */
@@ -74,16 +81,16 @@ interface Job {
   waitsForSpace: boolean;
 }
 
-interface Base {
+interface IncrementalBase {
   /** The log position of the checkpoint. Its manifest prevents garbage collection of the chunks that the next checkpoint reuses. */
   readonly at: Cursor;
-  readonly cutter: CheckpointBase;
+  readonly chunker: CheckpointBase;
   /** Group time is divided into intervals of `fullEveryMs`. This is the ordinal of the interval in which the whole state was last read. */
   readonly period: number;
 }
 
 /** The result of one pass over a state. */
-interface Pass extends CutCheckpoint {
+interface PassResult extends CutCheckpoint {
   readonly base: CheckpointBase;
   /** The group time of the view whose chunks were reused, or null. */
   readonly viewTime: number | null;
@@ -94,25 +101,25 @@ interface Pass extends CutCheckpoint {
  * whose identity shows that they are unchanged), only the ranges that changed since the last checkpoint are read. One snapshot is
  * processed at a time. If several are waiting, only the newest is kept. Every snapshot is eventually released, whatever its result.
  */
-export class Cutting {
-  readonly #deps: CuttingDeps;
+export class CheckpointWriter {
+  readonly #deps: CheckpointWriterDeps;
   #job: Job | null = null;
   #waiting: Job | null = null;
   /** Describes the last checkpoint that this node stored. Null if the next one must read the whole state. */
-  #base: Base | null = null;
+  #base: IncrementalBase | null = null;
   /** False once reading the whole state has given a different result than an incremental pass. */
   #trustsSpans = true;
   /** How often a paged state machine has taken over a view that was not made from its own data, and how often before the last full pass. */
-  #owedFullPasses = 0;
-  #paidFullPasses = 0;
+  #requestedFullPasses = 0;
+  #completedFullPasses = 0;
   #steps = 0;
   #closed = false;
 
-  constructor(deps: CuttingDeps) {
+  constructor(deps: CheckpointWriterDeps) {
     this.#deps = deps;
   }
 
-  get progress(): CuttingProgress | null {
+  get progress(): WriteProgress | null {
     const job = this.#job;
     return job === null || job.captured.isPrivate === true ? null : { at: job.captured.at, bytes: job.bytes };
   }
@@ -137,8 +144,8 @@ export class Cutting {
   }
 
   /** Makes the next checkpoint read the whole state. */
-  oweFullPass(): void {
-    this.#owedFullPasses += 1;
+  requestFullPass(): void {
+    this.#requestedFullPasses += 1;
   }
 
   /** The log position of the queued state snapshot, or null. */
@@ -147,7 +154,7 @@ export class Cutting {
   }
 
   /** Queues a state snapshot, replacing any queued one. Work starts at the next `startNext`. */
-  take(captured: Captured): void {
+  enqueue(captured: CapturedState): void {
     if (this.#closed) {
       captured.release();
       return;
@@ -156,7 +163,7 @@ export class Cutting {
     const since = this.#deps.context.platform.clock.now();
     const rest = {
       bytes: 0,
-      over: false,
+      isEnded: false,
       lease: null,
       renewed: since,
       timers: new Set<Timer>(),
@@ -167,7 +174,7 @@ export class Cutting {
   }
 
   /** Cancels the checkpoint at log position `at`, or all checkpoints if `at` is null. */
-  drop(at: Cursor | null = null): void {
+  cancel(at: Cursor | null = null): void {
     // The store may now garbage-collect that checkpoint's chunks, so the next checkpoint cannot reuse them.
     if (at !== null && this.#base !== null && sameCursor(this.#base.at, at)) this.#base = null;
     for (const job of [this.#waiting, this.#job]) {
@@ -180,15 +187,15 @@ export class Cutting {
   reset(): void {
     this.#base = null;
     this.#trustsSpans = true;
-    this.drop();
+    this.cancel();
   }
 
   /** Releases all state snapshots to free memory, because data that changed after a snapshot was taken exists twice. */
-  spare(why: string): void {
+  freeMemory(why: string): void {
     for (const job of [this.#waiting, this.#job]) {
       if (job === null) continue;
       this.#end(job);
-      this.#deps.gaveUp(job.captured.at, why);
+      this.#deps.onFailed(job.captured.at, why);
     }
   }
 
@@ -198,8 +205,8 @@ export class Cutting {
     if (next === null || this.#job !== null || this.#closed) return;
     this.#waiting = null;
     this.#job = next;
-    run(this.#work(next), (error) => {
-      if (next.over) return;
+    run(this.#runJob(next), (error) => {
+      if (next.isEnded) return;
       this.#end(next);
       if (error !== null) this.#failed(next, error as SmaltiError);
       this.startNext();
@@ -213,8 +220,8 @@ export class Cutting {
   }
 
   #end(job: Job): void {
-    if (job.over) return;
-    job.over = true;
+    if (job.isEnded) return;
+    job.isEnded = true;
     for (const timer of job.timers) timer.cancel();
     job.lease?.release();
     job.captured.release();
@@ -226,7 +233,7 @@ export class Cutting {
     if (error.code === 'STORAGE_CLOSED' || error.code === 'STORAGE_FAILED') return;
     if (this.#deps.pager?.rebuildsAfter(captured.at.index, error) === true) return;
     if (captured.isPrivate === true) this.#deps.pager?.failed(error.message);
-    else this.#deps.gaveUp(captured.at, error.message);
+    else this.#deps.onFailed(captured.at, error.message);
   }
 
   #wakePager(): void {
@@ -234,7 +241,7 @@ export class Cutting {
   }
 
   /** Hands the finished checkpoint to a paged state machine, while the job's lease still protects the chunks. */
-  #stored({ captured }: Job, pass: Pass, period: number): void {
+  #notifyPager({ captured }: Job, pass: PassResult, period: number): void {
     const { pager } = this.#deps;
     if (pager === null) return;
     if (captured.isPrivate === true) {
@@ -250,33 +257,33 @@ export class Cutting {
   }
 
   /** Returns true if the pass has reused a view whose items have not been read in this period. */
-  #isViewDue({ viewTime }: Pass, period: number): boolean {
+  #isViewDue({ viewTime }: PassResult, period: number): boolean {
     return (
       viewTime !== null &&
-      (this.#owedFullPasses > this.#paidFullPasses ||
+      (this.#requestedFullPasses > this.#completedFullPasses ||
         Math.floor(viewTime / this.#deps.fullEveryMs) !== period)
     );
   }
 
-  *#work(job: Job): Steps<void> {
+  *#runJob(job: Job): Steps<void> {
     const { store, context, fullEveryMs, pager } = this.#deps;
     const { at, checkpoint } = job.captured;
     // All replicas derive the interval's ordinal from the time of the checkpoint marker entry. So they all read their whole state for
     // the same checkpoint, and vote on the results.
     const period = Math.floor(checkpoint.header.time / fullEveryMs);
-    for (let again = false; !job.over; again = true) {
-      const pass = yield* this.#cut(job, period);
+    for (let again = false; !job.isEnded; again = true) {
+      const pass = yield* this.#storeChunks(job, period);
       // A snapshot may have caught a failed read, and returned wrong items.
       if (pass === null || pager?.damage != null) return;
-      if (job.captured.isPrivate === true) return this.#stored(job, pass, period);
+      if (job.captured.isPrivate === true) return this.#notifyPager(job, pass, period);
       const { name: root, bytes } = pass;
       const format = checkpoint.header.format.version;
       const manifest = { anchor: at, root, format, bytes, agreed: false };
       // A checkpoint with another root stays: it is agreed, or comes from an earlier process, whose state may be the right one.
       const stored = store.manifests().find(({ anchor }) => sameCursor(anchor, at));
       if (stored !== undefined && stored.root !== root) {
-        this.#stored(job, pass, period);
-        this.#deps.cut(manifest);
+        this.#notifyPager(job, pass, period);
+        this.#deps.onStored(manifest);
         return;
       }
       try {
@@ -284,26 +291,26 @@ export class Cutting {
           const agreed = stored?.agreed === true || this.#deps.isAgreed(at, root);
           store.commit({ ...manifest, agreed }, done);
         });
-        if (job.over) return;
+        if (job.isEnded) return;
         const isIncremental = this.#trustsSpans && pass.base.sections.size > 0;
-        this.#base = isIncremental ? { at, cutter: pass.base, period } : null;
+        this.#base = isIncremental ? { at, chunker: pass.base, period } : null;
         context.platform.meter.observe('checkpoint.cut_ms', context.platform.clock.now() - job.since);
-        this.#stored(job, pass, period);
-        this.#deps.cut(manifest);
+        this.#notifyPager(job, pass, period);
+        this.#deps.onStored(manifest);
         return;
       } catch (error) {
         // A chunk is missing: a reused chunk was lost or garbage-collected, or the lease expired while this process was suspended. A
         // full pass stores every chunk again, except those of a view, which are not in memory.
         this.#base = null;
         const { code, details } = error as SmaltiError;
-        if (again && code === 'STORAGE_RANGE' && !job.over) pager?.lost(details.part);
+        if (again && code === 'STORAGE_RANGE' && !job.isEnded) pager?.onChunkLost(details.part);
         if (again || code !== 'STORAGE_RANGE') throw error;
       }
     }
   }
 
   /** Stores the chunks of the job's state. Returns null if the job was cancelled. Throws if the state machine's items are invalid. */
-  *#cut(job: Job, period: number): Steps<Pass | null> {
+  *#storeChunks(job: Job, period: number): Steps<PassResult | null> {
     const { context, store, pager } = this.#deps;
     const { isPrivate, machine } = job.captured;
     const now = context.platform.clock.now();
@@ -311,19 +318,19 @@ export class Cutting {
     // A lease that expired in a suspended process would cost a paged node the only copy of its changes.
     job.lease = store.lease(null, pager === null ? now + LEASE_MS : Number.MAX_SAFE_INTEGER);
     job.renewed = now;
-    if (isPrivate === true) return yield* this.#pass(job, null);
+    if (isPrivate === true) return yield* this.#runChunkingPass(job, null);
     const base = this.#base;
     const isBaseDue = base !== null && base.period !== period;
     // Reading all items of a view would only return the chunks that are there.
     if (machine?.isPaged === true && pager !== null)
-      return yield* this.#pass(job, isBaseDue ? null : (base?.cutter ?? null));
-    const incremental = yield* this.#pass(job, base?.cutter ?? null);
+      return yield* this.#runChunkingPass(job, isBaseDue ? null : (base?.chunker ?? null));
+    const incremental = yield* this.#runChunkingPass(job, base?.chunker ?? null);
     if (incremental === null || !(isBaseDue || this.#isViewDue(incremental, period))) return incremental;
-    const owedFullPasses = this.#owedFullPasses;
-    const full = yield* this.#pass(job, null, true);
-    if (full !== null) this.#paidFullPasses = owedFullPasses;
+    const owedFullPasses = this.#requestedFullPasses;
+    const full = yield* this.#runChunkingPass(job, null, true);
+    if (full !== null) this.#completedFullPasses = owedFullPasses;
     if (full !== null && full.name !== incremental.name && pager !== null) {
-      pager.differs(job.captured.at.index);
+      pager.onRootMismatch(job.captured.at.index);
       return null;
     }
     if (full !== null && full.name !== incremental.name) {
@@ -337,51 +344,51 @@ export class Cutting {
     return full;
   }
 
-  *#pass(job: Job, base: CheckpointBase | null, ignoresViews = false): Steps<Pass | null> {
+  *#runChunkingPass(job: Job, base: CheckpointBase | null, ignoresViews = false): Steps<PassResult | null> {
     const { context, store, bytesPerSecond, pager } = this.#deps;
     const { clock, scheduler } = context.platform;
     const batches = new ChunkBatches((chunks) =>
       this.#retryWhileFull(job, (done) => store.put(chunks, done)),
     );
-    const cutter = cutting(
+    const chunker = guardSnapshotCall(
       () => new CheckpointCutter({ ...job.captured.checkpoint, memory: batches, base, ignoresViews }),
     );
     const timeSlice = new TimeSlice(clock, scheduler, { ms: TURN_MS, most: TURN_BYTES });
     const [began, bytesBefore] = [clock.now(), job.bytes];
-    while (cutter.result === null) {
+    while (chunker.result === null) {
       timeSlice.begin();
-      do batches.add(cutting(() => cutter.step(STEP_BYTES)));
-      while (cutter.result === null && !timeSlice.did(STEP_BYTES));
-      job.bytes = bytesBefore + cutter.done + cutter.reused;
+      do batches.add(guardSnapshotCall(() => chunker.step(STEP_BYTES)));
+      while (chunker.result === null && !timeSlice.did(STEP_BYTES));
+      job.bytes = bytesBefore + chunker.done + chunker.reused;
       this.#steps += 1;
       yield* yieldToForeground(clock, scheduler, timeSlice.elapsedMs);
-      if (!job.over && batches.bytes >= BATCH_BYTES) yield* batches.write();
-      const cappedMs = began + (cutter.done / bytesPerSecond) * 1000 - clock.now();
-      if (!job.over && cappedMs >= 1 && pager?.isWaiting !== true) yield* this.#pause(job, cappedMs);
-      if (job.over) return null;
-      this.#renew(job);
+      if (!job.isEnded && batches.bytes >= BATCH_BYTES) yield* batches.write();
+      const cappedMs = began + (chunker.done / bytesPerSecond) * 1000 - clock.now();
+      if (!job.isEnded && cappedMs >= 1 && pager?.isWaiting !== true) yield* this.#pause(job, cappedMs);
+      if (job.isEnded) return null;
+      this.#renewLease(job);
     }
     yield* batches.finish();
-    return job.over
+    return job.isEnded
       ? null
-      : { ...cutter.result, base: cutter.base as CheckpointBase, viewTime: cutter.viewTime };
+      : { ...chunker.result, base: chunker.base as CheckpointBase, viewTime: chunker.viewTime };
   }
 
   /** Retries a write while the disk is full, until it succeeds or the job is cancelled. */
   *#retryWhileFull(job: Job, submit: (done: (error: SmaltiError | null) => void) => void): Steps<void> {
-    while (!job.over) {
+    while (!job.isEnded) {
       try {
         yield* call<void>((done) => submit((error) => done(error, undefined)));
         job.waitsForSpace = false;
         this.#steps += 1;
-        this.#renew(job);
+        this.#renewLease(job);
         return;
       } catch (error) {
         const { code } = error as SmaltiError;
         // A disk failure is fatal even if the job was cancelled meanwhile.
         if (code === 'STORAGE_FAILED') this.#deps.context.fail(error as SmaltiError);
         if (code !== 'STORAGE_FULL') throw error;
-        if (job.over) return;
+        if (job.isEnded) return;
         if (!job.hasWarned)
           this.#deps.context.note(
             'warn',
@@ -390,8 +397,8 @@ export class Cutting {
         job.hasWarned = true;
         job.waitsForSpace = true;
         this.#wakePager();
-        yield* this.#pause(job, FULL_MS);
-        this.#renew(job);
+        yield* this.#pause(job, DISK_FULL_RETRY_MS);
+        this.#renewLease(job);
       }
     }
   }
@@ -406,16 +413,16 @@ export class Cutting {
     };
   }
 
-  #renew(job: Job): void {
+  #renewLease(job: Job): void {
     const now = this.#deps.context.platform.clock.now();
-    if (job.over || this.#deps.pager !== null || now - job.renewed < RENEW_MS) return;
+    if (job.isEnded || this.#deps.pager !== null || now - job.renewed < LEASE_RENEW_MS) return;
     job.renewed = now;
     job.lease?.renew(now + LEASE_MS);
   }
 }
 
 /** Wraps errors from the state machine's snapshot, so that they fail only this checkpoint. */
-function cutting<T>(work: () => T): T {
+function guardSnapshotCall<T>(work: () => T): T {
   try {
     return work();
   } catch (error) {

@@ -25,22 +25,22 @@ import { run } from '@smalti/core/steps';
 import type { CheckpointReport } from '@smalti/wire';
 import type { CheckedCheckpoints } from '../api/checkpoint-options.ts';
 import type { CheckpointEvent, CheckpointStatus } from '../api/checkpoints.ts';
-import type { Distrust } from '../api/errors.ts';
+import type { QuarantineReason } from '../api/errors.ts';
 import type { GroupContext } from '../context/context.ts';
 import type { Driver } from '../driver/driver.ts';
 import { isVoter } from '../engine/state/quorum.ts';
 import type { SkipsInLog } from '../machine/skips-in-log.ts';
-import type { Reports } from '../members/member-reports.ts';
+import type { MemberReports } from '../members/member-reports.ts';
 import { Agreement } from './agreement.ts';
-import type { Captured } from './capture.ts';
+import type { CapturedState } from './capture.ts';
 import { CheckpointWaiters } from './checkpoint-waiters.ts';
-import { Cutting } from './checkpoint-writer.ts';
+import { CheckpointWriter } from './checkpoint-writer.ts';
 import { type CheckpointStart, CheckpointsInLog, type OpenMarker } from './checkpoints-in-log.ts';
 import { findLostChunks } from './chunk-check.ts';
 import type { RepairPort } from './damage-repair.ts';
 import { DamageWatch } from './damage-watch.ts';
 import { KEPT_CHECKPOINTS, KeptCheckpoints } from './kept-checkpoints.ts';
-import { joinsLog } from './local-repair.ts';
+import { isContinuedByLog } from './local-repair.ts';
 import { Pager, type PagerDeps } from './pager.ts';
 import { Pruner } from './pruner.ts';
 import { Quarantine } from './quarantine.ts';
@@ -54,23 +54,23 @@ export interface CheckpointerDeps {
   >;
   readonly options: CheckedCheckpoints;
   readonly log: Pick<GroupLog, 'base' | 'bytes'>;
-  readonly driver: Pick<Driver, 'announce' | 'prune' | 'repair' | 'step'>;
+  readonly driver: Pick<Driver, 'announceCheckpoint' | 'prune' | 'repair' | 'step'>;
   readonly skipsInLog: Pick<SkipsInLog, 'skipsAcross' | 'newestAgreed'>;
-  readonly reports: Reports;
+  readonly reports: MemberReports;
   /** The checkpoint from which applying starts, or null if it starts with the first entry. */
   readonly start: CheckpointStart | null;
   /** Returns the fields of this node's checkpoint report that describe the state machine. */
-  readonly about: () => Pick<CheckpointReport, 'machine' | 'failed'>;
+  readonly machineReport: () => Pick<CheckpointReport, 'machine' | 'failed'>;
   /**
    * Takes a snapshot of the state right after the checkpoint marker entry was applied. @throws if no snapshot can be taken in the form
    * that the marker requires.
    */
-  capture(marker: Marker, entry: Entry): Captured;
+  capture(marker: Marker, entry: Entry): CapturedState;
   /** Returns the index up to which the sync strategies allow log compaction, or null if none has an opinion. */
   safeToPrune(): Index | null;
   /** Quarantines the state, so that this node neither answers calls nor leads. Null ends the quarantine. */
-  quarantine(why: Distrust | null): void;
-  emit(news: CheckpointEvent): void;
+  quarantine(why: QuarantineReason | null): void;
+  emit(event: CheckpointEvent): void;
   /** Required if `options.paging` is set. */
   readonly paged?: Pick<PagerDeps, 'machine' | 'applier' | 'capture'>;
   /** Connects the repair of a damaged state to the installer and the sync sessions. */
@@ -78,7 +78,7 @@ export interface CheckpointerDeps {
 }
 
 /** The checkpoint with which damage was last repaired. */
-interface Repaired {
+interface LastRepair {
   readonly index: Index;
   /** True once all its chunks have been read. */
   isVerified: boolean;
@@ -101,7 +101,7 @@ export class Checkpointer {
   readonly pager: Pager | null;
   readonly #deps: CheckpointerDeps;
   readonly #agreement: Agreement;
-  readonly #cutting: Cutting;
+  readonly #writer: CheckpointWriter;
   readonly #damageWatch: DamageWatch;
   readonly #kept: KeptCheckpoints;
   readonly #pruner: Pruner;
@@ -110,12 +110,12 @@ export class Checkpointer {
   readonly #waiters = new CheckpointWaiters();
   #checkpointsInLog: CheckpointsInLog;
   /** The last checkpoint that this node computed and stored. */
-  #own: Anchor | null = null;
+  #lastOwnCheckpoint: Anchor | null = null;
   /** The manifest of the last checkpoint that this process computed. */
   #computed: Manifest | null = null;
   /** The open checkpoint marker at the time when this node's checkpoint for it failed. */
   #gaveUpOn: OpenMarker | null = null;
-  #repaired: Repaired | null = null;
+  #repaired: LastRepair | null = null;
   /** A checkpoint at or after this index must replace a damaged one. It is 0 if none was damaged. */
   #rewriteAt = 0;
   #timer: Timer | null = null;
@@ -127,7 +127,7 @@ export class Checkpointer {
     const { store, fullEveryMs, cutBytesPerSecond: bytesPerSecond } = options;
     this.#deps = deps;
     this.#checkpointsInLog = new CheckpointsInLog(start);
-    this.#own = start?.anchor ?? null;
+    this.#lastOwnCheckpoint = start?.anchor ?? null;
     this.#agreement = new Agreement(
       options,
       () => this.#checkpointsInLog,
@@ -141,23 +141,23 @@ export class Checkpointer {
     this.pager =
       paging == null || paged === undefined
         ? null
-        : new Pager({ ...paged, context, paging, store }, () => this.#cutting);
-    this.#cutting = new Cutting({
+        : new Pager({ ...paged, context, paging, store }, () => this.#writer);
+    this.#writer = new CheckpointWriter({
       context,
       store,
       pager: this.pager,
       bytesPerSecond,
       fullEveryMs,
       isAgreed: (at, root) => this.#checkpointsInLog.agreedAt(at) === root,
-      cut: (manifest) => {
-        this.#own = { at: manifest.anchor, root: manifest.root };
+      onStored: (manifest) => {
+        this.#lastOwnCheckpoint = { at: manifest.anchor, root: manifest.root };
         this.#computed = manifest;
         this.#kept.computed(manifest);
         context.wake();
       },
-      gaveUp: (at, why) => {
+      onFailed: (at, why) => {
         context.note('warn', `the state at ${at.index} is not kept as a checkpoint: ${why}`);
-        this.#gaveUp(at, why);
+        this.#onCheckpointFailed(at, why);
       },
     });
     this.#unsaved = new UnsavedStates(options.saver, store, () => {
@@ -170,13 +170,13 @@ export class Checkpointer {
       store,
       context,
       (anchor) => {
-        driver.announce(anchor);
-        this.#waiters.kept(anchor);
-        this.#pruner.soon();
+        driver.announceCheckpoint(anchor);
+        this.#waiters.resolveWith(anchor);
+        this.#pruner.requestPoll();
       },
       (manifest) => this.#unsaved.has(manifest),
       // The state depends only on a checkpoint that was computed from it. The replay writes the chunks of an earlier one again.
-      ({ root }, chunk) => root === this.#computed?.root && this.pager?.lost(chunk),
+      ({ root }, chunk) => root === this.#computed?.root && this.pager?.onChunkLost(chunk),
     );
     this.#kept.loadedAt(start?.anchor.at.index ?? 0);
     this.#damageWatch = new DamageWatch({
@@ -185,14 +185,14 @@ export class Checkpointer {
       // A paged state can be too large to read for damage that may lie in another checkpoint.
       readsLeaves: this.pager === null,
       newest: () => this.#kept.newest,
-      lacks: (checkpoint, chunk) => this.#replaceDamaged(checkpoint, chunk),
+      onIncomplete: (checkpoint, chunk) => this.#replaceDamaged(checkpoint, chunk),
     });
     this.#pruner = new Pruner(options.keepBytes, {
       context,
       driver,
       log: deps.log,
       kept: this.#kept,
-      safeToPrune: () => (options.cutsLog ? deps.safeToPrune() : null),
+      safeToPrune: () => (options.compactsLog ? deps.safeToPrune() : null),
     });
     this.#quarantine = new Quarantine(options.divergenceSpan, {
       context,
@@ -206,7 +206,7 @@ export class Checkpointer {
         store
           .manifests()
           .flatMap(({ agreed, anchor: at, root }) =>
-            agreed && joinsLog(context.consensus, at) ? [{ at, root }] : [],
+            agreed && isContinuedByLog(context.consensus, at) ? [{ at, root }] : [],
           ),
       enter: (why) => {
         deps.quarantine(why);
@@ -221,73 +221,73 @@ export class Checkpointer {
   // Notifications from the applier
 
   /** Called right after an entry is applied, before the next one. */
-  passed(entry: Entry): void {
-    this.#checkpointsInLog.passed(entry);
-    this.#pruner.passed(entry.index, entry.frame.length);
-    if (entry.kind === EntryKind.marker) this.#marker(entry);
-    else if (entry.kind === EntryKind.outcome) this.#outcome(entry);
+  onEntryApplied(entry: Entry): void {
+    this.#checkpointsInLog.onEntryApplied(entry);
+    this.#pruner.onEntryApplied(entry.index, entry.frame.length);
+    if (entry.kind === EntryKind.marker) this.#applyMarker(entry);
+    else if (entry.kind === EntryKind.outcome) this.#applyOutcome(entry);
   }
 
-  #marker(entry: Entry): void {
+  #applyMarker(entry: Entry): void {
     const at = { index: entry.index, term: entry.term };
-    this.pager?.passedMarker();
+    this.pager?.onMarkerApplied();
     let marker: Marker | null = null;
-    let captured: Captured;
+    let captured: CapturedState;
     try {
       marker = decodeMarker(payloadOf(entry));
       captured = this.#deps.capture(marker, entry);
     } catch (error) {
       const why = `${marker === null ? '' : 'cannot take a snapshot of the state machine: '}${(error as Error).message}`;
-      this.#note(`skipping the checkpoint at entry ${at.index}: ${why}`);
+      this.#warn(`skipping the checkpoint at entry ${at.index}: ${why}`);
       this.#checkpointsInLog.marker(marker, at);
-      this.#gaveUp(at, why);
+      this.#onCheckpointFailed(at, why);
       return;
     }
     this.#checkpointsInLog.marker(marker, at);
     // A stored, agreed checkpoint need not be computed again. A stored checkpoint that is not agreed is recomputed, because an earlier
     // process may have built it from a wrong state that has since been repaired.
     const root = this.#kept.agreedAt(at);
-    if (root !== null) this.#own = { at, root };
-    if (root !== null && this.pager !== null && this.#quarantine.why === null) {
+    if (root !== null) this.#lastOwnCheckpoint = { at, root };
+    if (root !== null && this.pager !== null && this.#quarantine.reason === null) {
       this.pager.replayed(captured, root);
-      if (captured.machine?.isPaged !== true) this.#cutting.oweFullPass();
+      if (captured.machine?.isPaged !== true) this.#writer.requestFullPass();
     }
-    if (root !== null || this.#quarantine.why !== null || this.#closed) captured.release();
-    else this.#cutting.take(captured);
+    if (root !== null || this.#quarantine.reason !== null || this.#closed) captured.release();
+    else this.#writer.enqueue(captured);
   }
 
-  #gaveUp(at: Cursor, why: string): void {
-    const { open } = this.#checkpointsInLog;
-    if (open !== null && sameCursor(open.at, at)) this.#gaveUpOn = open;
+  #onCheckpointFailed(at: Cursor, why: string): void {
+    const { openMarker } = this.#checkpointsInLog;
+    if (openMarker !== null && sameCursor(openMarker.at, at)) this.#gaveUpOn = openMarker;
     this.#waiters.failed(at.index, why);
     this.#deps.context.wake();
   }
 
-  #outcome(entry: Entry): void {
+  #applyOutcome(entry: Entry): void {
     let outcome: CheckpointOutcome;
     try {
       outcome = decodeOutcome(payloadOf(entry));
     } catch (error) {
-      this.#note(`entry ${entry.index} has an invalid checkpoint record: ${(error as Error).message}`);
+      this.#warn(`entry ${entry.index} has an invalid checkpoint record: ${(error as Error).message}`);
       return;
     }
-    const closed = this.#checkpointsInLog.outcome(outcome, (at) => this.#works(at));
+    const closed = this.#checkpointsInLog.recordOutcome(outcome, (at) => this.#isStoredOrWriting(at));
     if (closed === null) return;
     const { at } = closed;
     const { verdict } = outcome;
     if (verdict === 'agreed') {
       this.#deps.emit({ stage: verdict, marker: at, root: outcome.root });
-      this.#quarantine.agreed(at);
-      if (this.#saveDiffering({ at, root: outcome.root })) this.#kept.forget(at, outcome.root);
+      this.#quarantine.countAgreed(at);
+      if (this.#saveDiffering({ at, root: outcome.root })) this.#kept.scheduleDeletion(at, outcome.root);
       this.#kept.agreed({ at, root: outcome.root });
-      if (!this.#works(at)) this.#waiters.failed(at.index, 'this node did not write it');
+      if (!this.#isStoredOrWriting(at)) this.#waiters.failed(at.index, 'this node did not write it');
       return;
     }
     this.#deps.emit({ stage: verdict, marker: at });
     const why = `was ${verdict}: ${NO_AGREEMENT[verdict]}`;
-    this.#note(`the checkpoint at ${at.index} ${why}`);
-    this.#cutting.drop(at);
-    this.#kept.forget(at);
+    this.#warn(`the checkpoint at ${at.index} ${why}`);
+    this.#writer.cancel(at);
+    this.#kept.scheduleDeletion(at);
     this.#waiters.failed(at.index, `it ${why}`);
   }
 
@@ -311,22 +311,22 @@ export class Checkpointer {
     return 'this node must first save its own state, which diverged from the majority';
   }
 
-  #note(text: string): void {
+  #warn(text: string): void {
     this.#deps.context.note('warn', text);
   }
 
   /** Restarts the bookkeeping after a checkpoint, or the initial state (null), has replaced the state. */
   installed(start: CheckpointStart | null): void {
     this.#checkpointsInLog = new CheckpointsInLog(start);
-    this.#own = start?.anchor ?? null;
+    this.#lastOwnCheckpoint = start?.anchor ?? null;
     this.#computed = null;
     this.pager?.reset(start?.anchor.root);
     this.#repaired = null;
     if (start !== null && this.#quarantine.isUnreadable) this.#verifyRepair(start.anchor);
-    this.#cutting.reset();
+    this.#writer.reset();
     this.#kept.loadedAt(start?.anchor.at.index ?? 0);
     this.#pruner.restart();
-    this.#quarantine.replaced();
+    this.#quarantine.onStateReplaced();
     this.#deps.context.wake();
   }
 
@@ -338,27 +338,27 @@ export class Checkpointer {
 
   /** Returns how many agreed checkpoints to keep. A repair that is not verified yet may have to fall back to an earlier one. */
   #keptCount(): number {
-    if (this.#damageWatch.isUnverified && !this.#cutting.waitsForSpace) return MAX_KEPT_CHECKPOINTS;
+    if (this.#damageWatch.isUnverified && !this.#writer.waitsForSpace) return MAX_KEPT_CHECKPOINTS;
     const repaired = this.#repaired;
     if (repaired === null) return KEPT_CHECKPOINTS;
     if (!repaired.isVerified && this.pager?.isChecking === true) return MAX_KEPT_CHECKPOINTS;
-    if (!repaired.isVerified) this.#pruner.soon();
+    if (!repaired.isVerified) this.#pruner.requestPoll();
     repaired.isVerified = true;
-    if (!this.#cutting.waitsForSpace || this.#kept.newest?.at.index !== repaired.index)
+    if (!this.#writer.waitsForSpace || this.#kept.newest?.at.index !== repaired.index)
       return KEPT_CHECKPOINTS;
     // A damaged checkpoint can keep the store from collecting garbage.
     if (repaired.isOlderDamaged === undefined) this.#checkOlder(repaired);
     return repaired.isOlderDamaged === true ? 1 : KEPT_CHECKPOINTS;
   }
 
-  #checkOlder(repaired: Repaired): void {
+  #checkOlder(repaired: LastRepair): void {
     const { context, options } = this.#deps;
     const older = this.#kept.manifests.findLast(
       ({ agreed, anchor }) => agreed && anchor.index < repaired.index,
     );
     repaired.isOlderDamaged = false;
     if (older === undefined) return;
-    const check = { reads: () => false, isCancelled: () => this.#closed || this.#repaired !== repaired };
+    const check = { mustRead: () => false, isCancelled: () => this.#closed || this.#repaired !== repaired };
     // The store reports its own failure to the group.
     run(findLostChunks({ ...context.platform, store: options.store }, older.root, check), (_, lost) => {
       if (check.isCancelled()) return;
@@ -371,9 +371,9 @@ export class Checkpointer {
    * Records that this node has no state, because the checkpoint `anchor` could not be loaded. The node requests a repair until that
    * checkpoint or a newer one is installed.
    */
-  lacks(anchor: Anchor, damage: SmaltiError): void {
+  onStateMissing(anchor: Anchor, damage: SmaltiError): void {
     this.#kept.loadedAt(anchor.at.index);
-    this.#quarantine.lacks(anchor, damage, this.#deps.context.platform.clock.now());
+    this.#quarantine.onStateMissing(anchor, damage, this.#deps.context.platform.clock.now());
     this.#deps.context.wake();
   }
 
@@ -381,26 +381,26 @@ export class Checkpointer {
    * Releases the state snapshots held for checkpoints, because memory is short. A later checkpoint, or one fetched from a peer, makes up
    * for them. With paging nothing is released, because only a finished checkpoint frees memory.
    */
-  spare(): void {
+  freeMemory(): void {
     if (this.pager !== null) return;
-    this.#cutting.spare('there is not enough memory to hold the snapshot until it is written');
+    this.#writer.freeMemory('there is not enough memory to hold the snapshot until it is written');
   }
 
   /** Handles the end of a peer's connection. */
   unbonded(member: MemberKey): void {
-    const { open } = this.#checkpointsInLog;
+    const { openMarker } = this.#checkpointsInLog;
     // A voter's checkpoint report stays valid after the voter disconnects.
-    if (open === null || !isVoter(open.configuration, member)) this.#deps.reports.forget(member);
+    if (openMarker === null || !isVoter(openMarker.configuration, member)) this.#deps.reports.forget(member);
   }
 
   /** The state of the checkpoint that is being written. */
-  get cutting(): Pick<Cutting, 'isIdle' | 'isThrottled' | 'waitsForSpace' | 'steps'> {
-    return this.#cutting;
+  get writer(): Pick<CheckpointWriter, 'isIdle' | 'isThrottled' | 'waitsForSpace' | 'steps'> {
+    return this.#writer;
   }
 
   /** True while the state is in quarantine. */
   get isQuarantined(): boolean {
-    return this.#quarantine.why !== null;
+    return this.#quarantine.reason !== null;
   }
 
   /** True while a repair repeats attempts that have failed. */
@@ -423,11 +423,12 @@ export class Checkpointer {
   take(signal?: AbortSignal): Promise<Anchor> {
     const { newest } = this.#kept;
     const { markerIndex } = this.#checkpointsInLog;
-    const newsAt = Math.max(this.#checkpointsInLog.newsAt, this.#rewriteAt);
-    if (newest !== null && newest.at.index >= newsAt) return Promise.resolve(newest);
+    const lastChangeIndex = Math.max(this.#checkpointsInLog.lastChangeIndex, this.#rewriteAt);
+    if (newest !== null && newest.at.index >= lastChangeIndex) return Promise.resolve(newest);
     // If the last checkpoint marker entry will yield no checkpoint on this node, a new marker is needed even though nothing has changed.
-    const wanted = markerIndex < newsAt || this.#comes() ? newsAt : markerIndex + 1;
-    const taken = this.#waiters.open(wanted as Index, signal);
+    const wanted =
+      markerIndex < lastChangeIndex || this.#isCheckpointExpected() ? lastChangeIndex : markerIndex + 1;
+    const taken = this.#waiters.waitForCheckpoint(wanted as Index, signal);
     this.#deps.context.wake();
     return taken;
   }
@@ -438,15 +439,18 @@ export class Checkpointer {
   }
 
   status(): CheckpointStatus {
-    const { open } = this.#checkpointsInLog;
-    const { progress, waiting } = this.#cutting;
-    const own = open !== null && isAnchor(this.#own, open.at) ? (this.#own?.root ?? null) : null;
+    const { openMarker } = this.#checkpointsInLog;
+    const { progress, waiting } = this.#writer;
+    const own =
+      openMarker !== null && isAnchor(this.#lastOwnCheckpoint, openMarker.at)
+        ? (this.#lastOwnCheckpoint?.root ?? null)
+        : null;
     const { leads } = this.#deps.context.consensus;
     const { divergenceAlarm } = this;
-    const reports = open !== null && leads ? [...this.#deps.reports.of(open.at.index)] : [];
+    const reports = openMarker !== null && leads ? [...this.#deps.reports.rootsAt(openMarker.at.index)] : [];
     return {
       kept: this.#kept.manifests,
-      open: open === null ? null : { marker: open.at, own },
+      open: openMarker === null ? null : { marker: openMarker.at, own },
       cutting: progress === null ? null : { marker: progress.at, bytes: progress.bytes },
       waiting,
       reports: reports.map(([key, root]) => ({
@@ -454,8 +458,8 @@ export class Checkpointer {
         incarnation: memberIncarnation(key),
         root,
       })),
-      pruned: this.#pruner.through,
-      diverged: this.#quarantine.why?.message ?? null,
+      pruned: this.#pruner.prunedThrough,
+      diverged: this.#quarantine.reason?.message ?? null,
       ...(divergenceAlarm === null ? {} : { divergenceAlarm }),
       ...(this.pager === null ? {} : { paging: this.pager.status() }),
     };
@@ -470,13 +474,13 @@ export class Checkpointer {
     // The pager may have resumed applying, which can end the group.
     if (this.#closed) return;
     this.#noticeDamage(now);
-    this.#compare();
+    this.#detectDivergence();
     // Start chunking first, so that this node's report includes the new checkpoint's progress.
-    this.#cutting.startNext();
-    const report = this.#report();
+    this.#writer.startNext();
+    const report = this.#buildReport();
     let inMs = reports.sendIfDue(now, report);
     if (context.consensus.leads) {
-      reports.keep(context.self, report);
+      reports.store(context.self, report);
       inMs = Math.min(inMs, this.#agreement.poll(now));
     }
     inMs = Math.min(inMs, pagerMs, this.#unsaved.poll(now));
@@ -489,12 +493,12 @@ export class Checkpointer {
       this.#kept.retain(this.#keptCount());
       inMs = Math.min(inMs, this.#kept.poll(now), this.#pruner.poll(now));
       // A checkpoint in progress may be about to replace the damaged one.
-      if (!this.isQuarantined && this.#cutting.isIdle && this.#checkpointsInLog.open === null)
+      if (!this.isQuarantined && this.#writer.isIdle && this.#checkpointsInLog.openMarker === null)
         inMs = Math.min(inMs, this.#damageWatch.poll(now));
     }
     const agreed = isUnreadable ? this.#newestAgreed() : this.#checkpointsInLog.agreed;
     inMs = Math.min(inMs, this.#quarantine.poll(now, agreed));
-    this.#arm(now + inMs);
+    this.#armTimer(now + inMs);
   }
 
   /** Releases the state snapshots, after which the store can be closed. */
@@ -502,7 +506,7 @@ export class Checkpointer {
     if (this.#closed) return;
     this.#closed = true;
     this.#timer?.cancel();
-    this.#cutting.close();
+    this.#writer.close();
     this.#damageWatch.cancel();
     this.pager?.reset();
     this.#kept.close();
@@ -510,7 +514,7 @@ export class Checkpointer {
     this.#waiters.failAll(why);
   }
 
-  #arm(at: number): void {
+  #armTimer(at: number): void {
     const isNothing = at === Number.POSITIVE_INFINITY;
     if (this.#closed || (this.#timer !== null && at >= this.#timerAt && !isNothing)) return;
     this.#timer?.cancel();
@@ -529,13 +533,13 @@ export class Checkpointer {
     const loss = `the checkpoint at ${at.index} has lost chunk ${chunk}`;
     // A repair without peers may fail, and the node would then refuse to read its intact data.
     if (this.pager !== null && !this.#deps.repair.hasPeers()) {
-      this.#note(
+      this.#warn(
         `${loss}, and no connected member has a copy. This node may stop serving at its next checkpoint or backup: ` +
           'start another member that has the data, or copy out the data that you need, and keep your last backup',
       );
       return;
     }
-    this.#note(
+    this.#warn(
       `${loss}: writing a new checkpoint. Keep this node running until that is done, and check its disk`,
     );
     this.#rewriteAt = Math.max(at.index, this.#checkpointsInLog.markerIndex) + 1;
@@ -545,7 +549,7 @@ export class Checkpointer {
   #noticeDamage(now: number): void {
     const damage = this.pager?.damage ?? null;
     if (damage === null || this.#quarantine.isUnreadable) return;
-    this.#cutting.reset();
+    this.#writer.reset();
     const text = `the paged state is damaged: ${damage.message}`;
     const error = new SmaltiError('STORAGE_CORRUPT', text, { details: { part: damage.part }, cause: damage });
     this.#quarantine.unreadable(
@@ -554,7 +558,7 @@ export class Checkpointer {
       this.#deps.context.applied().index,
       now,
     );
-    if (this.#quarantine.why !== null) this.#waiters.failAll(this.#quarantine.why);
+    if (this.#quarantine.reason !== null) this.#waiters.failAll(this.#quarantine.reason);
   }
 
   /** A node that applies nothing must follow the log, because its peers delete the last checkpoint that it has applied. */
@@ -567,54 +571,56 @@ export class Checkpointer {
   }
 
   /** Detects divergence by comparing this node's root hash with the agreed root hash of the same checkpoint. */
-  #compare(): void {
-    const own = this.#own;
+  #detectDivergence(): void {
+    const own = this.#lastOwnCheckpoint;
     if (own === null) return;
     const { at } = own;
     const root = this.#checkpointsInLog.agreedAt(at);
     if (root === null || root === own.root) return;
-    this.#own = null;
+    this.#lastOwnCheckpoint = null;
     if (this.#computed?.root === own.root) this.#unsaved.add(this.#computed);
-    this.#cutting.reset();
-    this.#kept.forget(at, root);
+    this.#writer.reset();
+    this.#kept.scheduleDeletion(at, root);
     this.#deps.emit({ stage: 'diverged', marker: at, root, own: own.root });
     this.#quarantine.diverged({ at, root }, own.root);
-    if (this.#quarantine.why !== null) this.#waiters.failAll(this.#quarantine.why);
+    if (this.#quarantine.reason !== null) this.#waiters.failAll(this.#quarantine.reason);
   }
 
-  #report(): CheckpointReport {
-    const { open, markerIndex } = this.#checkpointsInLog;
-    const own = this.#own;
-    const cut = open !== null && own !== null && isAnchor(own, open.at);
+  #buildReport(): CheckpointReport {
+    const { openMarker, markerIndex } = this.#checkpointsInLog;
+    const own = this.#lastOwnCheckpoint;
+    const hasRoot = openMarker !== null && own !== null && isAnchor(own, openMarker.at);
     const wanted = Math.max(
-      this.#waiters.wanted,
+      this.#waiters.wantedIndex,
       this.#rewriteAt,
       this.pager?.wantsMarker === true ? markerIndex + 1 : 0,
     ) as Index;
-    const { progress } = this.#cutting;
-    const isCutting = open !== null && progress !== null && sameCursor(progress.at, open.at);
+    const { progress } = this.#writer;
+    const isWriting = openMarker !== null && progress !== null && sameCursor(progress.at, openMarker.at);
     // A quarantined node applies the checkpoint marker entry again after its repair, and may then succeed.
-    const gaveUp = open !== null && open === this.#gaveUpOn && this.#quarantine.why === null;
+    const gaveUp = openMarker !== null && openMarker === this.#gaveUpOn && this.#quarantine.reason === null;
     return {
-      cut: cut ? { marker: own.at.index, root: own.root } : null,
+      cut: hasRoot ? { marker: own.at.index, root: own.root } : null,
       format: CHECKPOINT_VERSION,
       wanted: wanted > markerIndex ? wanted : (0 as Index),
-      ...(isCutting ? { progress: progress.bytes } : {}),
-      ...(gaveUp ? { gaveUp: open.at.index } : {}),
-      ...this.#deps.about(),
+      ...(isWriting ? { progress: progress.bytes } : {}),
+      ...(gaveUp ? { gaveUp: openMarker.at.index } : {}),
+      ...this.#deps.machineReport(),
     };
   }
 
   /** Returns true if the last checkpoint still awaits agreement, or if it is agreed and is (or will be) stored on this node. */
-  #comes(): boolean {
-    const { open, agreed, markerIndex } = this.#checkpointsInLog;
-    return open !== null || (agreed?.at.index === markerIndex && this.#works(agreed.at));
+  #isCheckpointExpected(): boolean {
+    const { openMarker, agreed, markerIndex } = this.#checkpointsInLog;
+    return openMarker !== null || (agreed?.at.index === markerIndex && this.#isStoredOrWriting(agreed.at));
   }
 
   /** Returns true if the checkpoint at log position `at` is stored on this node, or is being computed. */
-  #works(at: Cursor): boolean {
-    const { progress, waiting } = this.#cutting;
-    return [this.#own?.at, progress?.at, waiting].some((each) => each != null && sameCursor(each, at));
+  #isStoredOrWriting(at: Cursor): boolean {
+    const { progress, waiting } = this.#writer;
+    return [this.#lastOwnCheckpoint?.at, progress?.at, waiting].some(
+      (each) => each != null && sameCursor(each, at),
+    );
   }
 }
 

@@ -12,7 +12,7 @@ import {
   ORIGIN,
   sameCursor,
 } from '@smalti/core';
-import { configurationOf } from '../engine/log/log.ts';
+import { decodeEntryConfiguration } from '../engine/log/log.ts';
 
 /** A checkpoint marker entry whose outcome is not applied yet. */
 export interface OpenMarker {
@@ -35,7 +35,7 @@ export interface CheckpointStart {
 const MAX_AGREED_ROOTS = 16;
 
 /** Entry kinds that do not justify a new checkpoint by themselves. */
-const IDLE: ReadonlySet<EntryKind> = new Set([
+const HOUSEKEEPING_ENTRY_KINDS: ReadonlySet<EntryKind> = new Set([
   EntryKind.marker,
   EntryKind.outcome,
   EntryKind.empty,
@@ -56,23 +56,23 @@ export class CheckpointsInLog {
   #bytes = 0;
   #entries = 0;
   #time: number;
-  #newsAt: Index;
+  #lastChangeIndex: Index;
 
   /** @param from the checkpoint from which applying starts, or null if it starts with the first entry. */
   constructor(from: CheckpointStart | null) {
     const { at } = from?.anchor ?? { at: ORIGIN };
     this.#time = from?.root.time ?? 0;
-    this.#newsAt = at.index;
+    this.#lastChangeIndex = at.index;
     this.#marker = { index: at.index, time: this.#time };
     this.#agreed = from === null ? [] : [from.anchor];
-    this.#configuration = from === null ? null : configurationOf(from.configuration);
+    this.#configuration = from === null ? null : decodeEntryConfiguration(from.configuration);
     // The checkpoint holds the state at its marker entry, so the outcome entry, which comes later in the log, has yet to be applied.
     const configuration = this.#configuration;
     if (configuration !== null) this.#open = { at, marker: null, configuration };
   }
 
   /** The checkpoint marker entry that has no outcome yet, or null. */
-  get open(): OpenMarker | null {
+  get openMarker(): OpenMarker | null {
     return this.#open;
   }
 
@@ -114,8 +114,8 @@ export class CheckpointsInLog {
   }
 
   /** The index of the newest entry that may have changed the state. */
-  get newsAt(): Index {
-    return this.#newsAt;
+  get lastChangeIndex(): Index {
+    return this.#lastChangeIndex;
   }
 
   /** The configuration at the applied index, or null before the first entry. */
@@ -124,16 +124,16 @@ export class CheckpointsInLog {
   }
 
   /** Records an applied entry. */
-  passed(entry: Entry): void {
+  onEntryApplied(entry: Entry): void {
     this.#bytes += entry.frame.length;
     this.#entries += 1;
     // A genesis entry has no timestamp.
     if (this.#marker.index === 0 && this.#marker.time === 0)
       this.#marker = { index: 0 as Index, time: entry.stamp };
     this.#time = entry.stamp;
-    if (IDLE.has(entry.kind)) return;
-    this.#newsAt = entry.index;
-    this.#configuration = configurationOf(entry) ?? this.#configuration;
+    if (HOUSEKEEPING_ENTRY_KINDS.has(entry.kind)) return;
+    this.#lastChangeIndex = entry.index;
+    this.#configuration = decodeEntryConfiguration(entry) ?? this.#configuration;
   }
 
   /**
@@ -154,7 +154,10 @@ export class CheckpointsInLog {
    * its whole state, the majority can finish any number of incremental checkpoints, and this node's root hash must still be compared.
    * @returns the marker that the outcome closes, or null if that marker is not open.
    */
-  outcome(outcome: CheckpointOutcome, isNeeded: (at: Cursor) => boolean = () => false): OpenMarker | null {
+  recordOutcome(
+    outcome: CheckpointOutcome,
+    isNeeded: (at: Cursor) => boolean = () => false,
+  ): OpenMarker | null {
     const open = this.#open;
     if (open === null || open.at.index !== outcome.marker) return null;
     this.#open = null;

@@ -11,7 +11,7 @@ export class ChunkBatches implements ChunkMemory {
   #spare = new ReusedChunkMemory();
   #isWriting = false;
   #error: Error | null = null;
-  #written: () => void = () => {};
+  #onWritten: () => void = () => {};
 
   constructor(put: (chunks: ReadonlyMap<ChunkName, Uint8Array>) => Steps<void>) {
     this.#put = put;
@@ -35,7 +35,7 @@ export class ChunkBatches implements ChunkMemory {
 
   /** Waits for the previous batch, and then starts to write this one. @throws the error of the previous batch. */
   *write(): Steps<void> {
-    yield* this.#settle();
+    yield* this.#awaitWrite();
     const chunks = this.#chunks;
     [this.#chunks, this.#bytes] = [new Map(), 0];
     [this.#filling, this.#spare] = [this.#spare, this.#filling];
@@ -44,22 +44,22 @@ export class ChunkBatches implements ChunkMemory {
     run(this.#put(chunks), (error) => {
       this.#isWriting = false;
       this.#error = error;
-      this.#written();
+      this.#onWritten();
     });
   }
 
   /** Writes the remaining chunks, and waits until all are stored. */
   *finish(): Steps<void> {
     if (this.#bytes > 0) yield* this.write();
-    yield* this.#settle();
+    yield* this.#awaitWrite();
   }
 
-  *#settle(): Steps<void> {
+  *#awaitWrite(): Steps<void> {
     if (this.#isWriting) {
       yield (resume) => {
-        this.#written = () => resume(null, undefined);
+        this.#onWritten = () => resume(null, undefined);
       };
-      this.#written = () => {};
+      this.#onWritten = () => {};
     }
     if (this.#error !== null) throw this.#error;
   }

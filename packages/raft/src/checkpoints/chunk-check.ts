@@ -22,7 +22,7 @@ export interface ChunkCheckDeps {
 /** Selects what a check reads, and when it ends early. */
 export interface ChunkCheck {
   /** Returns true for a chunk that must be read and verified. The others only have to be in the store, unless they have children. */
-  reads(name: ChunkName): boolean;
+  mustRead(name: ChunkName): boolean;
   isCancelled(): boolean;
 }
 
@@ -56,7 +56,7 @@ export function* findLostChunks(
       }
       const { names } = step.value;
       for (const name of names) if (!store.has(name)) lost.add(name);
-      const unread = names.filter((name) => check.reads(name));
+      const unread = names.filter((name) => check.mustRead(name));
       if (unread.length > 0) yield* read(unread);
       step = search.next();
     }
@@ -89,7 +89,7 @@ export function* verifyChunks(
   root: ChunkName,
   isCancelled: () => boolean,
 ): Steps<DamagedChunk[]> {
-  const lost = new Set(yield* findLostChunks(deps, root, { reads: () => true, isCancelled }));
+  const lost = new Set(yield* findLostChunks(deps, root, { mustRead: () => true, isCancelled }));
   yield* removeIntact(deps, lost, isCancelled);
   return [...lost].map((name) => new DamagedChunk(name, 'it is missing or damaged'));
 }

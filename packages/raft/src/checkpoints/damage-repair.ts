@@ -23,11 +23,11 @@ const MAX_PAUSE_MS = 30_000;
  */
 export class DamageRepair {
   readonly #port: RepairPort;
-  readonly #attempted: (isImpossible: boolean) => void;
+  readonly #onAttempted: (isImpossible: boolean) => void;
   /** Nothing is tried before this time. */
   readonly startsAt: number;
-  #local: 'waiting' | 'running' | 'ended' = 'waiting';
-  #localAt: number;
+  #localRepairState: 'waiting' | 'running' | 'ended' = 'waiting';
+  #nextLocalAttemptAt: number;
   #localAttempts = 0;
   #progress: { readonly bytes: number; readonly at: number };
   #failedAnchors = 0;
@@ -39,15 +39,15 @@ export class DamageRepair {
    */
   constructor(port: RepairPort, now: number, relapses: number, attempted: (isImpossible: boolean) => void) {
     this.#port = port;
-    this.#attempted = attempted;
+    this.#onAttempted = attempted;
     this.startsAt = now + (relapses === 0 ? 0 : backoffMs(FIRST_PAUSE_MS, relapses, MAX_PAUSE_MS));
-    this.#localAt = this.startsAt;
+    this.#nextLocalAttemptAt = this.startsAt;
     this.#progress = { bytes: 0, at: this.startsAt };
   }
 
   /** True during the first local attempt. */
   get isFirstAttempt(): boolean {
-    return this.#local === 'running' && this.#localAttempts === 0;
+    return this.#localRepairState === 'running' && this.#localAttempts === 0;
   }
 
   /** True once a local attempt has failed, except during the first sync session, or one that fetches more than all before it. */
@@ -63,17 +63,17 @@ export class DamageRepair {
       this.#progress = { bytes, at: now };
       this.#hasSessionFailed = false;
     } else if (sync?.session === null && sync.failure !== null) this.#hasSessionFailed = true;
-    if (this.#local === 'running') return Number.POSITIVE_INFINITY;
-    if (this.#local === 'ended')
-      this.#localAt = now + backoffMs(FIRST_PAUSE_MS, ++this.#localAttempts, MAX_PAUSE_MS);
-    this.#local = 'waiting';
-    const dueAt = Math.max(this.#localAt, this.#peersTimeOutAt(now));
+    if (this.#localRepairState === 'running') return Number.POSITIVE_INFINITY;
+    if (this.#localRepairState === 'ended')
+      this.#nextLocalAttemptAt = now + backoffMs(FIRST_PAUSE_MS, ++this.#localAttempts, MAX_PAUSE_MS);
+    this.#localRepairState = 'waiting';
+    const dueAt = Math.max(this.#nextLocalAttemptAt, this.#peersTimeOutAt(now));
     if (now < dueAt) return dueAt - now;
     if (this.#port.isBusy()) return FIRST_PAUSE_MS;
-    this.#local = 'running';
+    this.#localRepairState = 'running';
     this.#port.repairLocally((isImpossible) => {
-      this.#local = 'ended';
-      this.#attempted(isImpossible);
+      this.#localRepairState = 'ended';
+      this.#onAttempted(isImpossible);
     });
     return Number.POSITIVE_INFINITY;
   }
@@ -88,7 +88,10 @@ export class DamageRepair {
    * Returns the checkpoint to fetch, and whether it replaces one that has failed. A chunk of the newest may be lost on all members, so this
    * node's earlier checkpoints take turns with it.
    */
-  choose(newest: Anchor, own: readonly Anchor[]): { readonly anchor: Anchor; readonly isNext: boolean } {
+  chooseCheckpoint(
+    newest: Anchor,
+    own: readonly Anchor[],
+  ): { readonly anchor: Anchor; readonly isNext: boolean } {
     const anchors = [newest, ...own.filter(({ at }) => at.index < newest.at.index).reverse()];
     const sync = this.#port.sync();
     const isNext = anchors.length > 1 && sync?.session === null && sync.failure !== null;

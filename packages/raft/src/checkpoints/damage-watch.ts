@@ -18,7 +18,7 @@ export interface DamageWatchDeps {
   readonly readsLeaves: boolean;
   newest(): Anchor | null;
   /** Called after each check that finds the newest agreed checkpoint incomplete. */
-  lacks(checkpoint: Anchor, chunk: ChunkName): void;
+  onIncomplete(checkpoint: Anchor, chunk: ChunkName): void;
 }
 
 /** Checks the newest agreed checkpoint after any reader has found damage in the store, and again until that checkpoint is whole. */
@@ -27,7 +27,7 @@ export class DamageWatch {
   #isDue = false;
   /** The last checkpoint that lacked a chunk, until a check finds the newest one whole. */
   #damaged: ChunkName | null = null;
-  #check: object | null = null;
+  #runningCheck: object | null = null;
   #nextAt = 0;
   #failures = 0;
 
@@ -48,12 +48,12 @@ export class DamageWatch {
   cancel(): void {
     this.#isDue = false;
     this.#damaged = null;
-    this.#check = null;
+    this.#runningCheck = null;
   }
 
   /** Starts a check if one is due. @returns the milliseconds until the next call is needed, unless an event comes first. */
   poll(now: number): number {
-    if (!this.#isDue || this.#check !== null) return Number.POSITIVE_INFINITY;
+    if (!this.#isDue || this.#runningCheck !== null) return Number.POSITIVE_INFINITY;
     if (now < this.#nextAt) return this.#nextAt - now;
     this.#isDue = false;
     const checkpoint = this.#deps.newest();
@@ -62,19 +62,19 @@ export class DamageWatch {
   }
 
   #start(checkpoint: Anchor): void {
-    const { context, store, readsLeaves, newest, lacks } = this.#deps;
+    const { context, store, readsLeaves, newest, onIncomplete } = this.#deps;
     const isReplacement = this.#damaged !== null && this.#damaged !== checkpoint.root;
     const check = {
-      reads: () => readsLeaves || isReplacement,
-      isCancelled: (): boolean => this.#check !== check,
+      mustRead: () => readsLeaves || isReplacement,
+      isCancelled: (): boolean => this.#runningCheck !== check,
     };
     const lease = store.lease(checkpoint.root, Number.MAX_SAFE_INTEGER);
-    this.#check = check;
+    this.#runningCheck = check;
     // The store reports its own failure to the group.
     run(findLostChunks({ ...context.platform, store }, checkpoint.root, check), (_, lost) => {
       lease.release();
       if (check.isCancelled()) return;
-      this.#check = null;
+      this.#runningCheck = null;
       const isWhole = lost?.length === 0;
       this.#isDue ||= !isWhole;
       this.#failures = isWhole ? 0 : this.#failures + 1;
@@ -84,7 +84,7 @@ export class DamageWatch {
       const missing = lost?.find((name) => !store.has(name));
       if (isWhole) this.#damaged = null;
       else if (missing !== undefined) this.#damaged = checkpoint.root;
-      if (missing !== undefined && newest()?.root === checkpoint.root) lacks(checkpoint, missing);
+      if (missing !== undefined && newest()?.root === checkpoint.root) onIncomplete(checkpoint, missing);
       context.wake();
     });
   }

@@ -2,7 +2,7 @@ import type { Anchor, ChunkName, SnapshotStore } from '@smalti/core';
 import { run, type Steps } from '@smalti/core/steps';
 import { CheckpointReader } from './checkpoint-reader.ts';
 import { IncomingChunks } from './incoming-chunks.ts';
-import { type LoadDeps, type Loaded, loadSteps } from './load.ts';
+import { type LoadDeps, type LoadedCheckpoint, loadSteps } from './load.ts';
 
 /** The dependencies of {@link EarlyLoad}. */
 export interface EarlyLoadDeps extends Omit<LoadDeps, 'store'> {
@@ -18,9 +18,9 @@ export class EarlyLoad {
   readonly anchor: Anchor;
   readonly #chunks: IncomingChunks;
   /** Undefined while loading; null after a failure, or once the result was taken. */
-  #loaded: Loaded | null | undefined;
+  #loaded: LoadedCheckpoint | null | undefined;
   #isOver = false;
-  #ended: () => void = () => {};
+  #onEnded: () => void = () => {};
   #onRead: () => void = () => {};
 
   constructor(anchor: Anchor, deps: EarlyLoadDeps) {
@@ -34,13 +34,13 @@ export class EarlyLoad {
     run(loadSteps(reader, anchor, deps.machine), (_, loaded) => {
       this.#loaded = loaded ?? null;
       if (this.#isOver) this.#release();
-      this.#ended();
+      this.#onEnded();
     });
   }
 
   /** Receives chunks that are being written to the store. */
-  came(chunks: ReadonlyMap<ChunkName, Uint8Array>): void {
-    this.#chunks.came(chunks);
+  addChunks(chunks: ReadonlyMap<ChunkName, Uint8Array>): void {
+    this.#chunks.addChunks(chunks);
   }
 
   /** Signals that a write to the store has completed. */
@@ -52,12 +52,12 @@ export class EarlyLoad {
    * Returns the result after all chunks have arrived, or null if the checkpoint must be loaded from the store. This must be the last
    * call. `onRead` is called for each chunk that remains to be read.
    */
-  *take(onRead: () => void): Steps<Loaded | null> {
+  *takeResult(onRead: () => void): Steps<LoadedCheckpoint | null> {
     this.#onRead = onRead;
     this.#chunks.end();
     if (this.#loaded === undefined) {
       yield (resume) => {
-        this.#ended = () => resume(null, undefined);
+        this.#onEnded = () => resume(null, undefined);
       };
     }
     const loaded = this.#loaded ?? null;

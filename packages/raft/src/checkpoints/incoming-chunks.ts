@@ -9,11 +9,11 @@ import {
 import { TimeSlice } from '@smalti/core/steps';
 
 /** The maximum bytes of chunks held in memory for the reader. Further chunks are read from the store. */
-const HELD_BYTES = 64 * 1024 * 1024;
+const MAX_HELD_BYTES = 64 * 1024 * 1024;
 /** Limits reading per event loop turn, in milliseconds and in deliveries of chunks. */
-const TURN = { ms: 4, most: 8 };
+const TURN_LIMITS = { ms: 4, most: 8 };
 
-type Answer = StoreCallback<Uint8Array | null>;
+type ChunkCallback = StoreCallback<Uint8Array | null>;
 
 /**
  * Serves a checkpoint's chunks to a reader while they are being fetched. Newly arrived chunks come from memory, and the others from the
@@ -24,25 +24,25 @@ export class IncomingChunks implements Pick<SnapshotStore, 'get'> {
   readonly #scheduler: Scheduler;
   readonly #held = new Map<ChunkName, Uint8Array>();
   #heldBytes = 0;
-  readonly #awaited = new Map<ChunkName, Answer[]>();
-  #given: (() => void)[] = [];
+  readonly #awaited = new Map<ChunkName, ChunkCallback[]>();
+  #pendingDeliveries: (() => void)[] = [];
   /** Keeps reading from starving other work. */
   readonly #timeSlice: TimeSlice;
-  #allCame = false;
+  #hasAllArrived = false;
 
   constructor(store: Pick<SnapshotStore, 'has' | 'get'>, clock: Pick<Clock, 'now'>, scheduler: Scheduler) {
     this.#store = store;
     this.#scheduler = scheduler;
-    this.#timeSlice = new TimeSlice(clock, scheduler, TURN);
+    this.#timeSlice = new TimeSlice(clock, scheduler, TURN_LIMITS);
   }
 
-  get(name: ChunkName, done: Answer): void {
+  get(name: ChunkName, done: ChunkCallback): void {
     const bytes = this.#held.get(name);
     if (bytes !== undefined) {
       this.#held.delete(name);
       this.#heldBytes -= bytes.length;
-      this.#give(done, bytes);
-    } else if (this.#allCame || this.#store.has(name)) {
+      this.#queueDelivery(done, bytes);
+    } else if (this.#hasAllArrived || this.#store.has(name)) {
       this.#store.get(name, done);
     } else {
       const awaited = this.#awaited.get(name);
@@ -52,16 +52,16 @@ export class IncomingChunks implements Pick<SnapshotStore, 'get'> {
   }
 
   /** Receives chunks that are being written to the store. */
-  came(chunks: ReadonlyMap<ChunkName, Uint8Array>): void {
-    if (this.#allCame) return;
+  addChunks(chunks: ReadonlyMap<ChunkName, Uint8Array>): void {
+    if (this.#hasAllArrived) return;
     for (const [name, bytes] of chunks) {
       // Do not hold an unverified chunk in memory: its buffer may be overwritten once the chunk has been stored.
       if (!isCachedAsVerified(name, bytes)) continue;
       const awaited = this.#awaited.get(name);
       if (awaited !== undefined) {
         this.#awaited.delete(name);
-        for (const done of awaited) this.#give(done, bytes);
-      } else if (this.#heldBytes + bytes.length <= HELD_BYTES && !this.#held.has(name)) {
+        for (const done of awaited) this.#queueDelivery(done, bytes);
+      } else if (this.#heldBytes + bytes.length <= MAX_HELD_BYTES && !this.#held.has(name)) {
         this.#held.set(name, bytes);
         this.#heldBytes += bytes.length;
       }
@@ -71,7 +71,7 @@ export class IncomingChunks implements Pick<SnapshotStore, 'get'> {
   /** Serves waiting reads after a write to the store has completed. */
   stored(): void {
     for (const [name, awaited] of this.#awaited) {
-      if (!this.#allCame && !this.#store.has(name)) continue;
+      if (!this.#hasAllArrived && !this.#store.has(name)) continue;
       this.#awaited.delete(name);
       for (const done of awaited) this.#store.get(name, done);
     }
@@ -79,26 +79,26 @@ export class IncomingChunks implements Pick<SnapshotStore, 'get'> {
 
   /** Signals that no more chunks will arrive, so a chunk that is not in the store is missing. */
   end(): void {
-    this.#allCame = true;
+    this.#hasAllArrived = true;
     this.stored();
   }
 
-  #give(done: Answer, bytes: Uint8Array): void {
-    this.#given.push(() => done(null, bytes));
-    if (this.#given.length > 1) return;
+  #queueDelivery(done: ChunkCallback, bytes: Uint8Array): void {
+    this.#pendingDeliveries.push(() => done(null, bytes));
+    if (this.#pendingDeliveries.length > 1) return;
     if (this.#timeSlice.did(1)) {
       this.#scheduler.nextTurn(() => {
         this.#timeSlice.begin();
-        this.#giveAll();
+        this.#deliverQueued();
       });
     } else {
-      this.#scheduler.endOfTurn(() => this.#giveAll());
+      this.#scheduler.endOfTurn(() => this.#deliverQueued());
     }
   }
 
-  #giveAll(): void {
-    const given = this.#given;
-    this.#given = [];
+  #deliverQueued(): void {
+    const given = this.#pendingDeliveries;
+    this.#pendingDeliveries = [];
     for (const give of given) give();
   }
 }

@@ -9,12 +9,12 @@ import {
 import { call, run, type Steps } from '@smalti/core/steps';
 import type { Driver } from '../driver/driver.ts';
 import type { Applier } from '../machine/applier.ts';
-import { discard } from '../machine/machine-calls.ts';
+import { discardState } from '../machine/machine-calls.ts';
 import { CheckpointReader } from './checkpoint-reader.ts';
 import { findLostChunks, removeIntact } from './chunk-check.ts';
 import { EarlyLoad } from './early-load.ts';
-import { type InitialState, type Loaded, loadSteps } from './load.ts';
-import { joinsLog, type LocalAttempt, type LocalRepairDeps, loadOwnState } from './local-repair.ts';
+import { type InitialState, type LoadedCheckpoint, loadSteps } from './load.ts';
+import { isContinuedByLog, type LocalAttempt, type LocalRepairDeps, loadOwnState } from './local-repair.ts';
 
 /** How long chunks stay leased for an install that makes no progress, in milliseconds. */
 const LEASE_MS = 60_000;
@@ -27,7 +27,7 @@ export interface InstallerDeps extends LocalRepairDeps {
   /** Returns why this node's own state may not be replaced by the checkpoint yet, or null. */
   refusal(anchor: Anchor): string | null;
   /** Called when the checkpoint has replaced the state, before any later entry is applied. */
-  installed(loaded: Loaded | InitialState): void;
+  installed(loaded: LoadedCheckpoint | InitialState): void;
   /** Finds the skip entries after `index`, which applying from there needs. */
   findSkips(index: Index, done: (error: Error | null) => void): void;
   note(text: string): void;
@@ -48,7 +48,7 @@ export interface InstallerDeps extends LocalRepairDeps {
 export class Installer {
   readonly #deps: InstallerDeps;
   /** The load of the checkpoint that is being fetched. */
-  #early: EarlyLoad | null = null;
+  #earlyLoad: EarlyLoad | null = null;
   /** How often the state was replaced. */
   #replacements = 0;
   #busy = false;
@@ -59,11 +59,11 @@ export class Installer {
   }
 
   /** Starts loading a checkpoint while a session fetches its chunks. */
-  expect(anchor: Anchor): EarlyLoad | null {
+  beginEarlyLoad(anchor: Anchor): EarlyLoad | null {
     if (this.#closed || this.#busy || this.#deps.views !== undefined) return null;
-    this.#early?.stop();
-    this.#early = new EarlyLoad(anchor, this.#deps);
-    return this.#early;
+    this.#earlyLoad?.stop();
+    this.#earlyLoad = new EarlyLoad(anchor, this.#deps);
+    return this.#earlyLoad;
   }
 
   /**
@@ -91,11 +91,11 @@ export class Installer {
       renewAt = clock.now() + LEASE_MS / 4;
       lease.renew(clock.now() + LEASE_MS);
     };
-    run(this.#steps(epoch, anchor, onRead), (error) => {
+    run(this.#installSteps(epoch, anchor, onRead), (error) => {
       lease.release();
       this.#busy = false;
       if (error?.code === 'STORAGE_FAILED') this.#deps.fault(error as SmaltiError);
-      if (!this.#isOver(epoch)) done(error === null ? null : refused(error as SmaltiError));
+      if (!this.#isOver(epoch)) done(error === null ? null : toChunkRefusal(error as SmaltiError));
     });
     return null;
   }
@@ -133,80 +133,81 @@ export class Installer {
     try {
       yield* this.#findSkips(state);
     } catch (error) {
-      discard(state);
+      discardState(state);
       throw error;
     }
     this.#deps.applier.pause();
     this.#deps.driver.step({ type: 'end-repair', cancels: true });
-    this.#replace(state);
+    this.#replaceState(state);
   }
 
-  *#findSkips({ anchor }: Loaded | InitialState): Steps<void> {
+  *#findSkips({ anchor }: LoadedCheckpoint | InitialState): Steps<void> {
     yield (resume) => this.#deps.findSkips(anchor.at.index, (error) => resume(error, undefined));
   }
 
   close(): void {
     this.#closed = true;
-    this.#early?.stop();
+    this.#earlyLoad?.stop();
   }
 
-  *#steps(epoch: number, anchor: Anchor, onRead: () => void): Steps<void> {
+  *#installSteps(epoch: number, anchor: Anchor, onRead: () => void): Steps<void> {
     const { store, applier, views, driver } = this.#deps;
     const wasPaused = applier.paused;
-    let loaded: Loaded | null = null;
+    let loaded: LoadedCheckpoint | null = null;
     // A state machine decides in `openSnapshot` what it must change, so its state has to stay as it is from then on.
     let isPaused = views !== undefined;
     if (isPaused) applier.pause();
     try {
-      yield* this.#checkSuspects(anchor, () => this.#isOver(epoch));
+      yield* this.#checkDamagedChunks(anchor, () => this.#isOver(epoch));
       loaded = yield* this.#load(epoch, anchor, onRead);
-      const manifest = manifestOf(loaded);
-      this.#check(epoch, loaded);
+      const manifest = createManifest(loaded);
+      this.#checkCheckpoint(epoch, loaded);
       yield* call<void>((done) => store.commit(manifest, done));
-      if (joinsLog(driver, anchor.at)) yield* this.#findSkips(loaded);
-      this.#check(epoch, loaded);
+      if (isContinuedByLog(driver, anchor.at)) yield* this.#findSkips(loaded);
+      this.#checkCheckpoint(epoch, loaded);
       // No entry may be applied to the old state once the log is reset.
       isPaused = true;
       applier.pause();
-      if (views !== undefined && joinsLog(driver, anchor.at))
+      if (views !== undefined && isContinuedByLog(driver, anchor.at))
         driver.step({ type: 'end-repair', cancels: false });
       else yield* this.#resetLog(epoch, loaded);
     } catch (error) {
       if (isPaused && !wasPaused) applier.resume();
-      if (loaded !== null) discard(loaded);
+      if (loaded !== null) discardState(loaded);
       throw error;
     }
-    this.#replace(loaded);
+    this.#replaceState(loaded);
   }
 
   /** Refuses a checkpoint that needs a chunk which still cannot be read. A store's commit need only check that chunks are present. */
-  *#checkSuspects({ at, root }: Anchor, isCancelled: () => boolean): Steps<void> {
+  *#checkDamagedChunks({ at, root }: Anchor, isCancelled: () => boolean): Steps<void> {
     const deps = this.#deps;
     if (deps.views === undefined) return;
     const { suspects } = deps.views;
     for (const name of suspects) if (!deps.store.has(name)) suspects.delete(name);
     yield* removeIntact(deps, suspects, isCancelled);
     if (suspects.size === 0) return;
-    const parts = yield* findLostChunks(deps, root, { reads: (name) => suspects.has(name), isCancelled });
+    const parts = yield* findLostChunks(deps, root, { mustRead: (name) => suspects.has(name), isCancelled });
     const [part] = parts;
     if (part === undefined) return;
     const text = `chunk ${part} of the checkpoint at ${showCursor(at)} cannot be read`;
     throw new SmaltiError('SYNC_REFUSED', text, { details: { part, parts } });
   }
 
-  *#load(epoch: number, anchor: Anchor, onRead: () => void): Steps<Loaded> {
+  *#load(epoch: number, anchor: Anchor, onRead: () => void): Steps<LoadedCheckpoint> {
     const deps = this.#deps;
     const get: SnapshotStore['get'] = (name, done) => {
       onRead();
       deps.store.get(name, done);
     };
     const reader = new CheckpointReader({ ...deps, store: { get } }, anchor, () => this.#isOver(epoch));
-    const early = this.#early?.anchor.root === anchor.root ? yield* this.#early.take(onRead) : null;
-    this.#early = null;
+    const early =
+      this.#earlyLoad?.anchor.root === anchor.root ? yield* this.#earlyLoad.takeResult(onRead) : null;
+    this.#earlyLoad = null;
     return early ?? (yield* loadSteps(reader, anchor, deps.machine, deps));
   }
 
-  *#resetLog(epoch: number, { anchor, configuration, root }: Loaded): Steps<void> {
+  *#resetLog(epoch: number, { anchor, configuration, root }: LoadedCheckpoint): Steps<void> {
     yield* call<void>((done) => {
       const why = this.#deps.driver.install(epoch, anchor, configuration, root.time, (error) =>
         done(error, undefined),
@@ -216,7 +217,7 @@ export class Installer {
   }
 
   /** If the install meets a damaged chunk, applying stays paused until the next repair. */
-  #replace(state: Loaded | InitialState): void {
+  #replaceState(state: LoadedCheckpoint | InitialState): void {
     const { applier } = this.#deps;
     this.#replacements += 1;
     if (!applier.install(state)) return;
@@ -224,20 +225,20 @@ export class Installer {
     applier.resume();
   }
 
-  #check(epoch: number, { anchor, genesisEntry: { genesis } }: Loaded): void {
+  #checkCheckpoint(epoch: number, { anchor, genesisEntry: { genesis } }: LoadedCheckpoint): void {
     const { cluster } = this.#deps.genesisEntry.genesis;
     const isOurs = genesis.cluster === cluster;
     const why = isOurs
-      ? this.#refusalOfShell(epoch, anchor)
+      ? this.#refusalIgnoringBusy(epoch, anchor)
       : `the checkpoint at ${showCursor(anchor.at)} belongs to cluster ${genesis.cluster}`;
     if (why !== null) throw new SmaltiError('SYNC_REFUSED', why);
   }
 
   #refusal(epoch: number, anchor: Anchor): string | null {
-    return this.#busy ? 'an install is already in progress' : this.#refusalOfShell(epoch, anchor);
+    return this.#busy ? 'an install is already in progress' : this.#refusalIgnoringBusy(epoch, anchor);
   }
 
-  #refusalOfShell(epoch: number, anchor: Anchor): string | null {
+  #refusalIgnoringBusy(epoch: number, anchor: Anchor): string | null {
     if (this.#closed) return 'the group was closed';
     return this.#deps.driver.mayInstall(epoch, anchor) ?? this.#deps.refusal(anchor);
   }
@@ -247,12 +248,12 @@ export class Installer {
   }
 }
 
-function manifestOf({ anchor, root, bytes }: Loaded): Manifest {
+function createManifest({ anchor, root, bytes }: LoadedCheckpoint): Manifest {
   return { anchor: anchor.at, root: anchor.root, format: root.format.version, bytes, agreed: true };
 }
 
 /** Converts the error for a missing or damaged chunk into a refusal that names the chunk, so that the session can fetch it again. */
-function refused(error: SmaltiError): SmaltiError {
+function toChunkRefusal(error: SmaltiError): SmaltiError {
   const isAboutChunks = error.code === 'STORAGE_CORRUPT' || error.code === 'STORAGE_RANGE';
   if (!isAboutChunks) return error;
   return new SmaltiError('SYNC_REFUSED', error.message, { cause: error, details: error.details });

@@ -24,22 +24,22 @@ export class KeptCheckpoints {
   readonly #store: SnapshotStore;
   readonly #context: Pick<GroupContext, 'note' | 'fail' | 'wake'>;
   /** Called when the newest agreed checkpoint on this disk changes. */
-  readonly #newest: (anchor: Anchor) => void;
+  readonly #onNewestChanged: (anchor: Anchor) => void;
   /** Returns true if a checkpoint must not be deleted yet. */
   readonly #isHeld: (manifest: Manifest) => boolean;
   /** Called when a checkpoint cannot be marked as agreed, because the store lacks one of its chunks. */
-  readonly #incomplete: (manifest: Manifest, chunk: unknown) => void;
+  readonly #onIncomplete: (manifest: Manifest, chunk: unknown) => void;
   /** This node's newest checkpoint, if its chunks are stored but another checkpoint occupies its position. */
   #displaced: { readonly manifest: Manifest; readonly lease: SnapshotLease } | null = null;
   /** The agreed checkpoints that a start or a repair has passed over. Peers may need their chunks, but nothing here relies on them. */
   #damaged = new Set<ChunkName>();
   #announced: Cursor | null = null;
   /** A checkpoint that is agreed, but not yet marked as such in the store. */
-  #due: Anchor | null = null;
-  #useless: Manifest[] = [];
-  #count = KEPT_CHECKPOINTS;
+  #newlyAgreed: Anchor | null = null;
+  #toDelete: Manifest[] = [];
+  #retainCount = KEPT_CHECKPOINTS;
   #busy = false;
-  #next = 0;
+  #nextAttemptAt = 0;
   #closed = false;
 
   constructor(
@@ -49,10 +49,10 @@ export class KeptCheckpoints {
     isHeld: (manifest: Manifest) => boolean,
     incomplete: (manifest: Manifest, chunk: unknown) => void = () => {},
   ) {
-    this.#incomplete = incomplete;
+    this.#onIncomplete = incomplete;
     this.#store = store;
     this.#context = context;
-    this.#newest = newest;
+    this.#onNewestChanged = newest;
     this.#isHeld = isHeld;
   }
 
@@ -65,7 +65,7 @@ export class KeptCheckpoints {
     return this.#store.manifests();
   }
 
-  get #sound(): readonly Manifest[] {
+  get #intactAgreed(): readonly Manifest[] {
     return this.manifests.filter(({ agreed, root }) => agreed && !this.#damaged.has(root));
   }
 
@@ -79,13 +79,13 @@ export class KeptCheckpoints {
 
   /** Sets how many agreed checkpoints are kept, with the log after the oldest of them. */
   retain(count: number): void {
-    if (count !== this.#count) this.changed();
-    this.#count = count;
+    if (count !== this.#retainCount) this.changed();
+    this.#retainCount = count;
   }
 
   /** The newest agreed checkpoint on this disk. */
   get newest(): Anchor | null {
-    const newest = this.#sound.at(-1);
+    const newest = this.#intactAgreed.at(-1);
     return newest === undefined ? null : { at: newest.anchor, root: newest.root };
   }
 
@@ -93,19 +93,19 @@ export class KeptCheckpoints {
    * The oldest agreed checkpoint to keep, or null while there are fewer. The log after it is kept, so that a restart can use this checkpoint if the newest is
    * damaged.
    */
-  get before(): Anchor | null {
-    const before = this.#sound.at(-this.#count);
+  get oldestRetained(): Anchor | null {
+    const before = this.#intactAgreed.at(-this.#retainCount);
     return before === undefined ? null : { at: before.anchor, root: before.root };
   }
 
   /** Returns the root hash of the stored, agreed checkpoint at log position `at`, or null. */
   agreedAt(at: Cursor): ChunkName | null {
-    return this.#sound.find(({ anchor }) => sameCursor(anchor, at))?.root ?? null;
+    return this.#intactAgreed.find(({ anchor }) => sameCursor(anchor, at))?.root ?? null;
   }
 
   /** Records an agreed root hash. A stored checkpoint with that hash will be marked as agreed. */
   agreed(anchor: Anchor): void {
-    this.#due = anchor;
+    this.#newlyAgreed = anchor;
     this.changed();
   }
 
@@ -119,36 +119,37 @@ export class KeptCheckpoints {
   }
 
   /** Schedules the checkpoints at log position `at` for deletion, except an agreed one and the one with the root hash `spared`. */
-  forget(at: Cursor, spared: ChunkName | null = null): void {
+  scheduleDeletion(at: Cursor, spared: ChunkName | null = null): void {
     const isUseless = ({ anchor, agreed, root }: Manifest) =>
       !agreed && root !== spared && sameCursor(anchor, at);
     if (this.#displaced !== null && isUseless(this.#displaced.manifest)) this.#dropDisplaced();
-    this.#useless.push(...this.manifests.filter(isUseless));
+    this.#toDelete.push(...this.manifests.filter(isUseless));
     this.changed();
   }
 
   /** Makes the next `poll` check the store again. */
   changed(): void {
-    this.#next = 0;
+    this.#nextAttemptAt = 0;
   }
 
   /** Does the work that is due. @returns the milliseconds until the next check is needed, unless an event comes first. */
   poll(now: number): number {
     if (this.#busy || this.#closed) return Number.POSITIVE_INFINITY;
-    if (now < this.#next) return this.#next - now;
-    this.#next = Number.POSITIVE_INFINITY;
+    if (now < this.#nextAttemptAt) return this.#nextAttemptAt - now;
+    this.#nextAttemptAt = Number.POSITIVE_INFINITY;
     this.announce();
-    const mark = this.#marked();
+    const toFlag = this.#manifestToFlagAgreed();
     // Another checkpoint may have taken the same log position in the meantime.
-    this.#useless = this.#useless.filter((useless) =>
+    this.#toDelete = this.#toDelete.filter((useless) =>
       this.manifests.some(
         ({ anchor, root, agreed }) => !agreed && root === useless.root && sameCursor(anchor, useless.anchor),
       ),
     );
-    const old = [...this.#useless, ...outdated(this.manifests, this.#sound.slice(-this.#count))].find(
-      (each) => !this.#isHeld(each),
-    );
-    if (mark !== null) this.#run(now, (done) => this.#markAgreed(mark, done));
+    const old = [
+      ...this.#toDelete,
+      ...outdated(this.manifests, this.#intactAgreed.slice(-this.#retainCount)),
+    ].find((each) => !this.#isHeld(each));
+    if (toFlag !== null) this.#run(now, (done) => this.#flagAgreed(toFlag, done));
     else if (old !== undefined) this.#run(now, (done) => this.#store.drop(old.anchor, done));
     return Number.POSITIVE_INFINITY;
   }
@@ -158,7 +159,7 @@ export class KeptCheckpoints {
     const { newest } = this;
     if (newest !== null && (this.#announced === null || !sameCursor(newest.at, this.#announced))) {
       this.#announced = newest.at;
-      this.#newest(newest);
+      this.#onNewestChanged(newest);
     }
   }
 
@@ -167,9 +168,9 @@ export class KeptCheckpoints {
     this.#dropDisplaced();
   }
 
-  #markAgreed(manifest: Manifest, done: (error: SmaltiError | null) => void): void {
+  #flagAgreed(manifest: Manifest, done: (error: SmaltiError | null) => void): void {
     this.#store.commit({ ...manifest, agreed: true }, (error) => {
-      if (error?.code === 'STORAGE_RANGE') this.#incomplete(manifest, error.details.part);
+      if (error?.code === 'STORAGE_RANGE') this.#onIncomplete(manifest, error.details.part);
       done(error);
     });
   }
@@ -180,14 +181,14 @@ export class KeptCheckpoints {
   }
 
   /** Returns the manifest that must be marked as agreed, or null. */
-  #marked(): Manifest | null {
-    const due = this.#due;
+  #manifestToFlagAgreed(): Manifest | null {
+    const due = this.#newlyAgreed;
     if (due === null) return null;
     const held = this.manifests.find(({ anchor }) => sameCursor(anchor, due.at)) ?? this.#displaced?.manifest;
     if (held?.root !== due.root) return null;
     if (!held.agreed) return held;
     if (this.#displaced?.manifest.root === due.root) this.#dropDisplaced();
-    this.#due = null;
+    this.#newlyAgreed = null;
     return null;
   }
 
@@ -196,7 +197,7 @@ export class KeptCheckpoints {
     work((error) => {
       this.#busy = false;
       if (this.#closed || error?.code === 'STORAGE_CLOSED') return;
-      this.#next = error === null ? 0 : now + RETRY_DELAY_MS;
+      this.#nextAttemptAt = error === null ? 0 : now + RETRY_DELAY_MS;
       if (error?.code === 'STORAGE_FAILED') this.#context.fail(error);
       else if (error !== null)
         this.#context.note('warn', `could not retain or delete a checkpoint: ${error.message}`);

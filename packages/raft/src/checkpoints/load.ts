@@ -28,7 +28,7 @@ export interface InitialState extends InstallableState {
 }
 
 /** A checkpoint that was read from the store and verified. With paging, the state machine's chunks are verified when they are read. */
-export interface Loaded extends InstallableState {
+export interface LoadedCheckpoint extends InstallableState {
   readonly anchor: Anchor;
   readonly root: CheckpointRoot;
   /** The total size of the checkpoint's chunks. A chunk counts once for each reference to it. */
@@ -68,7 +68,7 @@ export function* loadSteps(
   anchor: Anchor,
   machine: LoadDeps['machine'],
   { views, isRepair }: PagedLoad = {},
-): Steps<Loaded> {
+): Steps<LoadedCheckpoint> {
   let snapshot: Snapshot | null = null;
   let view: CheckpointView | null = null;
   try {
@@ -85,7 +85,7 @@ export function* loadSteps(
     if (snapshot === null) {
       // Read the sections in the order in which they are fetched, because loading may overlap with fetching.
       snapshot = emptySnapshot(version, machine, reader.title);
-      yield* fill(snapshot, reader, root);
+      yield* fillSnapshot(snapshot, reader, root);
     }
     const sessions = new SessionTableReader();
     yield* reader.items(root, StateSection.sessions, (items) => sessions.add(items));
@@ -167,7 +167,8 @@ function checkReadable(
   { title }: CheckpointReader,
 ): void {
   const strange = root.sections.find(({ name }) => !SECTIONS.includes(name));
-  if (strange !== undefined) throw tooNew(title, `it has an unknown section ${strange.name}`);
+  if (strange !== undefined)
+    throw unsupportedVersionError(title, `it has an unknown section ${strange.name}`);
   const { signature, version } = root.machine;
   if (signature !== machine.signature) {
     const text = `${title} is for state machine ${signature}, but this node runs ${machine.signature}`;
@@ -175,7 +176,10 @@ function checkReadable(
   }
   const { oldest, newest } = versionsOf(machine);
   if (version > newest)
-    throw tooNew(title, `it uses state machine version ${version}, but this node supports up to ${newest}`);
+    throw unsupportedVersionError(
+      title,
+      `it uses state machine version ${version}, but this node supports up to ${newest}`,
+    );
   if (version >= oldest) return;
   const text = `${title} cannot be read by this version: it uses state machine version ${version}, but the oldest that this node supports is ${oldest}`;
   throw new SmaltiError('STORAGE_VERSION', text);
@@ -211,7 +215,7 @@ function emptySnapshot(version: number, machine: LoadDeps['machine'], title: str
 }
 
 /** Appends the state machine's items to its empty snapshot. */
-function* fill(snapshot: Snapshot, reader: CheckpointReader, root: CheckpointRoot): Steps<void> {
+function* fillSnapshot(snapshot: Snapshot, reader: CheckpointReader, root: CheckpointRoot): Steps<void> {
   const call = <T>(method: keyof Snapshot, work: () => T): T => {
     try {
       return work();
@@ -228,7 +232,7 @@ function* fill(snapshot: Snapshot, reader: CheckpointReader, root: CheckpointRoo
   yield* reader.repeat(() => call('finishAppending', () => snapshot.finishAppending?.() ?? true));
 }
 
-function tooNew(title: string, why: string): SmaltiError {
+function unsupportedVersionError(title: string, why: string): SmaltiError {
   return new SmaltiError(
     'STORAGE_VERSION',
     `${title} cannot be read by this version, so upgrade this node: ${why}`,

@@ -11,7 +11,7 @@ import {
   isDamage,
   isUnsupported,
   type LoadDeps,
-  type Loaded,
+  type LoadedCheckpoint,
   loadSteps,
 } from './load.ts';
 
@@ -33,7 +33,7 @@ export interface LocalAttempt {
  * Returns true if the committed log continues a checkpoint. The engine's log counts, because the store's compaction can lag. A refused
  * install can leave a checkpoint that is ahead of the log.
  */
-export function joinsLog(log: LocalRepairDeps['driver'], { index, term }: Cursor): boolean {
+export function isContinuedByLog(log: LocalRepairDeps['driver'], { index, term }: Cursor): boolean {
   return index <= log.commit && /* mark: repair-joins-log */ log.termAt(index) === term;
 }
 
@@ -48,12 +48,12 @@ export function joinsLog(log: LocalRepairDeps['driver'], { index, term }: Cursor
 export function* loadOwnState(
   deps: LocalRepairDeps,
   { isOver, claim }: LocalAttempt,
-): Steps<Loaded | InitialState | null> {
+): Steps<LoadedCheckpoint | InitialState | null> {
   const { store, driver, machine, views } = deps;
   // The store still has a chunk that was unreadable, or that only failed the check against its parent.
-  const check = { reads: (name: ChunkName) => views?.suspects.has(name) === true, isCancelled: isOver };
+  const check = { mustRead: (name: ChunkName) => views?.suspects.has(name) === true, isCancelled: isOver };
   for (const { anchor: at, root, agreed } of store.manifests().toReversed()) {
-    if (!agreed || !joinsLog(driver, at)) continue;
+    if (!agreed || !isContinuedByLog(driver, at)) continue;
     const lost = yield* findLostChunks(deps, root, check);
     if (lost.length > 0) continue;
     if (!claim()) return null;

@@ -7,7 +7,7 @@ export interface MarkerRules {
   readonly everyMs: number;
   readonly fullEveryMs: number;
   /** Which thresholds were left at their defaults. These grow with the size of the state. */
-  readonly scaled: { readonly bytes: boolean; readonly entries: boolean };
+  readonly scalesWithState: { readonly bytes: boolean; readonly entries: boolean };
 }
 
 /** The inputs from which a leader schedules the next checkpoint marker entry, while no checkpoint awaits agreement. */
@@ -16,7 +16,7 @@ export interface MarkerView {
   readonly markerIndex: Index;
   readonly markerTime: number;
   /** The index of the newest entry that may have changed the state. */
-  readonly newsAt: Index;
+  readonly lastChangeIndex: Index;
   /** The size of the log since the newest checkpoint marker entry. */
   readonly bytes: number;
   readonly entries: number;
@@ -47,21 +47,22 @@ const MIN_LOG_SHARE = 1 / 2;
  * cause one more.
  */
 export function msUntilMarker(rules: MarkerRules, view: MarkerView): number {
-  const { markerIndex, newsAt, bytes, entries, wanted } = view;
-  const hasChanged = newsAt > markerIndex;
-  if (hasChanged && bytes >= rules.everyBytes && (!rules.scaled.bytes || isLogLong(view))) return 0;
-  if (hasChanged && entries >= rules.everyEntries && (!rules.scaled.entries || isLogLong(view))) return 0;
+  const { markerIndex, lastChangeIndex, bytes, entries, wanted } = view;
+  const hasChanged = lastChangeIndex > markerIndex;
+  if (hasChanged && bytes >= rules.everyBytes && (!rules.scalesWithState.bytes || isLogLong(view))) return 0;
+  if (hasChanged && entries >= rules.everyEntries && (!rules.scalesWithState.entries || isLogLong(view)))
+    return 0;
   // Without changes a new checkpoint should equal the last one. In that case a checkpoint is taken only to find corrupt data, or for a
   // member that lacks the last checkpoint.
   const everyMs = hasChanged ? Math.min(rules.everyMs, rules.fullEveryMs) : rules.fullEveryMs;
   const byTime = Math.max(0, view.markerTime + everyMs - view.groupTime);
-  return wanted <= markerIndex ? byTime : Math.min(byTime, byRequestIn(view));
+  return wanted <= markerIndex ? byTime : Math.min(byTime, msUntilRequestedMarker(view));
 }
 
 function isLogLong({ bytes, stateBytes }: MarkerView): boolean {
   return bytes >= stateBytes() * MIN_LOG_SHARE;
 }
 
-function byRequestIn({ wroteAt, now }: MarkerView): number {
+function msUntilRequestedMarker({ wroteAt, now }: MarkerView): number {
   return wroteAt === null ? 0 : Math.max(0, wroteAt + REQUEST_GAP_MS - now);
 }

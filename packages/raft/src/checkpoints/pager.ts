@@ -15,7 +15,7 @@ import type { PagingStatus } from '../api/checkpoints.ts';
 import type { GroupContext } from '../context/context.ts';
 import { votersOf } from '../engine/state/quorum.ts';
 import type { Applier } from '../machine/applier.ts';
-import type { Captured } from './capture.ts';
+import type { CapturedState } from './capture.ts';
 import { verifyChunks } from './chunk-check.ts';
 
 /** Applying waits for a checkpoint once the overlay exceeds its limit by this factor. */
@@ -33,14 +33,14 @@ export interface PagerDeps {
   readonly machine: Pick<AnyCheckedMachine, 'descriptor' | 'overlayBytes' | 'needsPaging'>;
   readonly applier: Pick<Applier, 'at' | 'paused' | 'stopped' | 'advance' | 'fail'>;
   /** Takes a snapshot of the state machine at the applied index, for a private checkpoint. @throws any error from the machine. */
-  capture(): Captured;
+  capture(): CapturedState;
 }
 
-/** The members of `Cutting` that the pager uses. */
-interface PagerCutting {
+/** The members of `CheckpointWriter` that the pager uses. */
+interface PagerWriter {
   readonly isIdle: boolean;
   readonly waitsForSpace: boolean;
-  take(captured: Captured): void;
+  enqueue(captured: CapturedState): void;
 }
 
 /**
@@ -49,7 +49,7 @@ interface PagerCutting {
  */
 export class Pager {
   readonly #deps: PagerDeps;
-  readonly #cutting: () => PagerCutting;
+  readonly #writer: () => PagerWriter;
   #isWaiting = false;
   #isFailing = false;
   /** No private checkpoint starts before this time. */
@@ -62,11 +62,11 @@ export class Pager {
   #storedAt = 0;
   #hasWarnedOfSoleVoter = false;
   /** Identifies the running check of all chunks, or is null. */
-  #check: { readonly root: ChunkName } | null = null;
+  #runningCheck: { readonly root: ChunkName } | null = null;
 
-  constructor(deps: PagerDeps, cutting: () => PagerCutting) {
+  constructor(deps: PagerDeps, writer: () => PagerWriter) {
     this.#deps = deps;
-    this.#cutting = cutting;
+    this.#writer = writer;
     deps.paging.views.onDamage = () => deps.context.wake();
   }
 
@@ -87,19 +87,19 @@ export class Pager {
 
   /** True if this node needs a checkpoint marker to free its overlay. */
   get wantsMarker(): boolean {
-    return !this.#isMarkerUnused && this.#cutting().isIdle && this.#exceeds(1);
+    return !this.#isMarkerUnused && this.#writer().isIdle && this.#overlayExceeds(1);
   }
 
   /** Called when a checkpoint marker entry is applied. */
-  passedMarker(): void {
-    this.#isMarkerUnused = this.#exceeds(1);
+  onMarkerApplied(): void {
+    this.#isMarkerUnused = this.#overlayExceeds(1);
   }
 
   /**
    * Handles a full pass whose root differs from that of the spans. The machine's own data is then not what its views and its overlay say,
    * so it is rebuilt. If that gives the same difference again, the machine has a bug.
    */
-  differs(at: Index, cause?: Error): void {
+  onRootMismatch(at: Index, cause?: Error): void {
     const { applier, paging, machine } = this.#deps;
     const detail = cause === undefined ? '' : ` (${cause.message})`;
     const message = `the items of ${machine.descriptor.name} at ${at} are not what the spans of its snapshot declare${detail}`;
@@ -110,11 +110,11 @@ export class Pager {
     this.#differedAt = at;
   }
 
-  /** Handles a snapshot whose items cannot be cut. Returns true if they come from the machine's own database, which is then rebuilt. */
+  /** Handles a snapshot whose items cannot be chunked. Returns true if they come from the machine's own database, which is then rebuilt. */
   rebuildsAfter(at: Index, error: SmaltiError): boolean {
     if (!this.#deps.machine.needsPaging || error.code !== 'MACHINE_FAILED' || this.damage !== null)
       return false;
-    this.differs(at, error);
+    this.onRootMismatch(at, error);
     return true;
   }
 
@@ -128,11 +128,11 @@ export class Pager {
   }
 
   /** Hands a checkpoint whose chunks are all stored to the snapshot that it was made from. */
-  stored(captured: Captured, checkpoint: StoredCheckpoint): void {
+  stored(captured: CapturedState, checkpoint: StoredCheckpoint): void {
     const { applier, paging, machine } = this.#deps;
     // During an install, the machine has already been told what it will change.
     if (this.damage !== null || /* mark: no-stored-in-install */ applier.paused || applier.stopped) return;
-    // A replay can pass a stored checkpoint while an earlier cut still runs. A database that went back to that cut would lack writes.
+    // A replay can pass a stored checkpoint while an earlier one is still being written. A database that went back to the earlier one would lack writes.
     if (captured.at.index < this.#storedAt) return;
     this.#storedAt = captured.at.index;
     this.#isFailing = false;
@@ -144,12 +144,12 @@ export class Pager {
     }
     if (this.#overlayBytes() < before) this.#isMarkerUnused = false;
     const isUseless =
-      captured.isPrivate === true && applier.at.index === captured.at.index && this.#exceeds(1);
+      captured.isPrivate === true && applier.at.index === captured.at.index && this.#overlayExceeds(1);
     if (isUseless) this.failed('overlayBytes of the state machine does not shrink when a snapshot is stored');
   }
 
   /** Like {@link stored}, for a checkpoint that was in the store before its marker was applied. */
-  replayed(captured: Captured, root: ChunkName): void {
+  replayed(captured: CapturedState, root: ChunkName): void {
     const checkpoint = this.#deps.paging.views.find(root);
     const items = checkpoint?.root.sections.find(({ name }) => name === StateSection.machine)?.items;
     try {
@@ -168,22 +168,22 @@ export class Pager {
   }
 
   /** Starts the repair for a chunk that the store lacks. */
-  lost(chunk: unknown): void {
+  onChunkLost(chunk: unknown): void {
     this.#deps.paging.views.report(new DamagedChunk(chunk as ChunkName, 'it is missing'));
   }
 
   /** Verifies all chunks of a checkpoint in the background, unless such a check is running. */
   checkAll(root: ChunkName): void {
-    if (this.#check !== null) return;
+    if (this.#runningCheck !== null) return;
     const { context, store, paging } = this.#deps;
-    const check = { root, isCancelled: (): boolean => this.#check !== check };
+    const check = { root, isCancelled: (): boolean => this.#runningCheck !== check };
     const lease = store.lease(root, Number.MAX_SAFE_INTEGER);
-    this.#check = check;
+    this.#runningCheck = check;
     // The store reports its own failure to the group.
     run(verifyChunks({ ...context.platform, store }, root, check.isCancelled), (_, lost) => {
       lease.release();
       if (check.isCancelled()) return;
-      this.#check = null;
+      this.#runningCheck = null;
       for (const damage of lost ?? []) paging.views.report(damage);
       context.wake();
     });
@@ -191,12 +191,12 @@ export class Pager {
 
   /** True while {@link checkAll} runs. */
   get isChecking(): boolean {
-    return this.#check !== null;
+    return this.#runningCheck !== null;
   }
 
   /** Forgets what was known of a state that is replaced. A check of the new state's `root` goes on, so that it finds all damage at once. */
   reset(root: ChunkName | null = null): void {
-    if (this.#check?.root !== root) this.#check = null;
+    if (this.#runningCheck?.root !== root) this.#runningCheck = null;
     this.#storedAt = 0;
     this.#isMarkerUnused = false;
     this.#retryAt = 0;
@@ -227,14 +227,14 @@ export class Pager {
       this.#deps.context.wake();
       return Number.POSITIVE_INFINITY;
     }
-    const isOver = this.#exceeds(PAUSE_FACTOR);
-    if (isOver && now >= this.#retryAt && this.#cutting().isIdle) this.#cutPrivately();
+    const isOver = this.#overlayExceeds(PAUSE_FACTOR);
+    if (isOver && now >= this.#retryAt && this.#writer().isIdle) this.#writePrivateCheckpoint();
     return isOver && now < this.#retryAt ? this.#retryAt - now : Number.POSITIVE_INFINITY;
   }
 
-  #cutPrivately(): void {
+  #writePrivateCheckpoint(): void {
     try {
-      this.#cutting().take(this.#deps.capture());
+      this.#writer().enqueue(this.#deps.capture());
     } catch (error) {
       this.failed(`cannot take a snapshot of the state machine: ${(error as Error).message}`);
       this.#deps.context.wake();
@@ -242,16 +242,16 @@ export class Pager {
   }
 
   #mustWait(): boolean {
-    if (!this.#exceeds(/* mark: overlay-pause */ PAUSE_FACTOR)) return false;
-    return !this.#isStuck() || this.#exceeds(STUCK_PAUSE_FACTOR);
+    if (!this.#overlayExceeds(/* mark: overlay-pause */ PAUSE_FACTOR)) return false;
+    return !this.#isStuck() || this.#overlayExceeds(STUCK_PAUSE_FACTOR);
   }
 
   /** Returns true if waiting would not make the overlay shrink soon. */
   #isStuck(): boolean {
-    return this.#cutting().waitsForSpace || this.#deps.context.platform.clock.now() < this.#retryAt;
+    return this.#writer().waitsForSpace || this.#deps.context.platform.clock.now() < this.#retryAt;
   }
 
-  #exceeds(factor: number): boolean {
+  #overlayExceeds(factor: number): boolean {
     return this.#overlayBytes() > factor * this.#deps.paging.overlayBytes;
   }
 

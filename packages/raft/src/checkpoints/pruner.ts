@@ -8,7 +8,7 @@ export interface PrunerDeps {
   readonly context: Pick<GroupContext, 'applied' | 'fail' | 'wake'>;
   readonly driver: Pick<Driver, 'prune'>;
   readonly log: Pick<GroupLog, 'base' | 'bytes'>;
-  readonly kept: Pick<KeptCheckpoints, 'newest' | 'before'>;
+  readonly kept: Pick<KeptCheckpoints, 'newest' | 'oldestRetained'>;
   /** Returns the index up to which the sync strategies allow log compaction, or null if none has an opinion. */
   safeToPrune(): Index | null;
 }
@@ -24,10 +24,10 @@ const POLL_INTERVAL_MS = 5_000;
 export class Pruner {
   readonly #keepBytes: number;
   readonly #deps: PrunerDeps;
-  #lengths = new LogLengths();
-  #through = 0 as Index;
+  #lengths = new LogSizeEstimator();
+  #prunedThrough = 0 as Index;
   #busy = false;
-  #next = 0;
+  #nextPollAt = 0;
 
   constructor(keepBytes: number, deps: PrunerDeps) {
     this.#keepBytes = keepBytes;
@@ -35,8 +35,8 @@ export class Pruner {
   }
 
   /** The index up to which this process knows the log to be compacted. */
-  get through(): Index {
-    return Math.max(this.#through, this.#deps.log.base.index) as Index;
+  get prunedThrough(): Index {
+    return Math.max(this.#prunedThrough, this.#deps.log.base.index) as Index;
   }
 
   /** True while the store is compacting the log. */
@@ -44,47 +44,47 @@ export class Pruner {
     return this.#busy;
   }
 
-  passed(index: Index, bytes: number): void {
+  onEntryApplied(index: Index, bytes: number): void {
     this.#lengths.add(index, bytes);
   }
 
   /** Estimates the bytes of the applied entries after `index`. Returns null if that is unknown. */
   bytesAfter(index: Index): number | null {
-    return this.#lengths.after(index, this.#deps.log);
+    return this.#lengths.bytesAfter(index, this.#deps.log);
   }
 
   /** Resets the size estimates after applying has jumped to another index. */
   restart(): void {
-    this.#lengths = new LogLengths();
-    this.soon();
+    this.#lengths = new LogSizeEstimator();
+    this.requestPoll();
   }
 
   /** Makes the next `poll` check again. */
-  soon(): void {
-    this.#next = 0;
+  requestPoll(): void {
+    this.#nextPollAt = 0;
   }
 
   /** @returns the milliseconds until the next check is needed, unless an event comes first. */
   poll(now: number): number {
     if (this.#busy) return Number.POSITIVE_INFINITY;
-    if (now < this.#next) return this.#next - now;
-    this.#next = Number.POSITIVE_INFINITY;
-    const bound = this.#bound();
-    if (bound <= this.through) return this.#next;
+    if (now < this.#nextPollAt) return this.#nextPollAt - now;
+    this.#nextPollAt = Number.POSITIVE_INFINITY;
+    const bound = this.#maxPrunableIndex();
+    if (bound <= this.prunedThrough) return this.#nextPollAt;
     const safe = this.#deps.safeToPrune();
-    if (safe === null) return this.#next;
-    this.#next = now + POLL_INTERVAL_MS;
+    if (safe === null) return this.#nextPollAt;
+    this.#nextPollAt = now + POLL_INTERVAL_MS;
     const through = Math.min(bound, safe) as Index;
-    if (through > this.through) this.#prune(through);
+    if (through > this.prunedThrough) this.#prune(through);
     return POLL_INTERVAL_MS;
   }
 
   /** Returns the highest index that may be compacted, even if the sync strategies allow more. */
-  #bound(): Index {
-    const { newest: anchor, before } = this.#deps.kept;
-    if (anchor === null || before === null) return 0 as Index;
-    const kept = this.#lengths.before(anchor.at.index, this.#keepBytes);
-    return Math.min(kept, before.at.index, this.#deps.context.applied().index) as Index;
+  #maxPrunableIndex(): Index {
+    const { newest: anchor, oldestRetained } = this.#deps.kept;
+    if (anchor === null || oldestRetained === null) return 0 as Index;
+    const kept = this.#lengths.indexBytesBefore(anchor.at.index, this.#keepBytes);
+    return Math.min(kept, oldestRetained.at.index, this.#deps.context.applied().index) as Index;
   }
 
   #prune(through: Index): void {
@@ -93,7 +93,7 @@ export class Pruner {
       this.#busy = false;
       // If the disk is full, a later `poll` retries.
       if (error === null) {
-        this.#through = through;
+        this.#prunedThrough = through;
         this.#lengths.forget(through);
       } else if (error.code === 'STORAGE_FAILED') this.#deps.context.fail(error);
       this.#deps.context.wake();
@@ -106,52 +106,55 @@ const SAMPLE_GAP_BYTES = 64 * 1024;
 const MAX_SAMPLES = 1024;
 
 /** Estimates the bytes of log between applied entries, by sampling their offsets. */
-export class LogLengths {
-  #marks: { readonly index: Index; readonly total: number }[] = [];
+export class LogSizeEstimator {
+  #samples: { readonly index: Index; readonly total: number }[] = [];
   #total = 0;
   #last = 0;
-  #apart = SAMPLE_GAP_BYTES;
+  #sampleGapBytes = SAMPLE_GAP_BYTES;
 
   add(index: Index, bytes: number): void {
-    const last = this.#marks.at(-1);
-    if (last === undefined || this.#total - last.total >= this.#apart) {
-      this.#marks.push({ index: (index - 1) as Index, total: this.#total });
-      if (this.#marks.length > MAX_SAMPLES) this.#thin();
+    const last = this.#samples.at(-1);
+    if (last === undefined || this.#total - last.total >= this.#sampleGapBytes) {
+      this.#samples.push({ index: (index - 1) as Index, total: this.#total });
+      if (this.#samples.length > MAX_SAMPLES) this.#halveSamples();
     }
     this.#total += bytes;
     this.#last = index;
   }
 
   /** Returns the latest sampled index that is at least `bytes` before `index`, or 0. */
-  before(index: Index, bytes: number): Index {
+  indexBytesBefore(index: Index, bytes: number): Index {
     if (bytes === 0) return index;
     // Measure from the last sample at or before `index`. The entries between that sample and `index` are kept as well.
-    const end = this.#marks.findLast((mark) => mark.index <= index);
+    const end = this.#samples.findLast((sample) => sample.index <= index);
     if (end === undefined) return 0 as Index;
-    return this.#marks.findLast((mark) => mark.total <= end.total - bytes)?.index ?? (0 as Index);
+    return this.#samples.findLast((sample) => sample.total <= end.total - bytes)?.index ?? (0 as Index);
   }
 
   /**
    * Returns the bytes after `index`, or null if there are no samples or the log starts after `index`. Entries from before this process
    * started have no samples, so the rest of the log's size is divided evenly among them.
    */
-  after(index: Index, log: Pick<GroupLog, 'base' | 'bytes'>): number | null {
+  bytesAfter(index: Index, log: Pick<GroupLog, 'base' | 'bytes'>): number | null {
     if (this.#last === 0 || index < log.base.index) return null;
     if (index >= this.#last) return 0;
     const start = { index: log.base.index, total: this.#total - log.bytes };
-    const from = this.#marks.findLast((mark) => mark.index <= index) ?? start;
-    const to = this.#marks.find((mark) => mark.index > index) ?? { index: this.#last, total: this.#total };
+    const from = this.#samples.findLast((sample) => sample.index <= index) ?? start;
+    const to = this.#samples.find((sample) => sample.index > index) ?? {
+      index: this.#last,
+      total: this.#total,
+    };
     const entryBytes = (to.total - from.total) / (to.index - from.index);
     return Math.max(0, Math.round(this.#total - from.total - (index - from.index) * entryBytes));
   }
 
   /** Drops the samples before `index`. */
   forget(index: Index): void {
-    this.#marks = this.#marks.filter((mark) => mark.index >= index);
+    this.#samples = this.#samples.filter((sample) => sample.index >= index);
   }
 
-  #thin(): void {
-    this.#marks = this.#marks.filter((_, i) => i % 2 === 0);
-    this.#apart *= 2;
+  #halveSamples(): void {
+    this.#samples = this.#samples.filter((_, i) => i % 2 === 0);
+    this.#sampleGapBytes *= 2;
   }
 }

@@ -7,7 +7,7 @@ import {
   SmaltiError,
   showCursor,
 } from '@smalti/core';
-import { type Distrust, distrusted } from '../api/errors.ts';
+import { type QuarantineReason, quarantinedError } from '../api/errors.ts';
 import type { GroupContext } from '../context/context.ts';
 import type { Driver } from '../driver/driver.ts';
 import { votersOf } from '../engine/state/quorum.ts';
@@ -23,11 +23,11 @@ export interface QuarantineDeps {
   /** Returns this node's agreed checkpoints that its log continues, oldest first. */
   ownAnchors(): readonly Anchor[];
   /** Stops reads, commands and leadership on this node, while replication and voting continue. Null resumes them. */
-  enter(why: Distrust | null): void;
+  enter(why: QuarantineReason | null): void;
 }
 
 /** The interval at which a repair is requested again, in milliseconds. */
-const REPAIR_MS = 5_000;
+const REPAIR_RETRY_MS = 5_000;
 /** A leader without a state steps down after this many requests for a successor. */
 const MAX_TRANSFERS = 6;
 
@@ -39,18 +39,18 @@ const MAX_TRANSFERS = 6;
  * the agreed state. If the state still differs, the same checkpoint marker entry reveals the divergence again.
  */
 export class Quarantine {
-  readonly #span: number;
+  readonly #divergenceSpan: number;
   readonly #deps: QuarantineDeps;
-  #why: SmaltiError | null = null;
+  #reason: SmaltiError | null = null;
   /** The number of checkpoints agreed since the last divergence; null if there was none. */
-  #since: number | null = null;
+  #agreedSinceDivergence: number | null = null;
   /** The log index of the last checkpoint counted. */
-  #counted = 0 as Index;
+  #lastCountedIndex = 0 as Index;
   /** The error with which the node stops once it has tried to save its state, or null. */
   #fatal: SmaltiError | null = null;
-  #next = 0;
+  #nextRequestAt = 0;
   #awaitsSave = false;
-  #refused = '';
+  #lastRefusal = '';
   #isUnreadable = false;
   /** The repair of an unreadable state. It is null if the state had diverged before, because only the peers can repair that. */
   #repair: DamageRepair | null = null;
@@ -63,34 +63,34 @@ export class Quarantine {
   #servesFrom: Index | null = null;
 
   constructor(span: number, deps: QuarantineDeps) {
-    this.#span = span;
+    this.#divergenceSpan = span;
     this.#deps = deps;
   }
 
   /** The reason for the quarantine, or null. */
-  get why(): SmaltiError | null {
-    return this.#why;
+  get reason(): SmaltiError | null {
+    return this.#reason;
   }
 
   /** Counts an agreed checkpoint. Checkpoint outcome entries that are applied again after a checkpoint install are ignored. */
-  agreed({ index }: Cursor): void {
-    if (index <= this.#counted) return;
-    this.#counted = index;
-    if (this.#since !== null) this.#since += 1;
+  countAgreed({ index }: Cursor): void {
+    if (index <= this.#lastCountedIndex) return;
+    this.#lastCountedIndex = index;
+    if (this.#agreedSinceDivergence !== null) this.#agreedSinceDivergence += 1;
   }
 
   /** Called when this node's root hash differs from the agreed root hash of a checkpoint. */
   diverged(agreed: Anchor, own: ChunkName): void {
-    if (this.#why !== null) return;
-    if (this.#since !== null && this.#since <= this.#span) {
+    if (this.#reason !== null) return;
+    if (this.#agreedSinceDivergence !== null && this.#agreedSinceDivergence <= this.#divergenceSpan) {
       const text =
-        `the state of this node has diverged again at ${showCursor(agreed.at)}, ${this.#since} checkpoints after ` +
+        `the state of this node has diverged again at ${showCursor(agreed.at)}, ${this.#agreedSinceDivergence} checkpoints after ` +
         "it was repaired, so the node stops; check that the state machine is deterministic, and test the node's " +
         'memory and disk';
       this.#fatal = new SmaltiError('DIVERGED', text, { details: { at: agreed.at, root: agreed.root, own } });
       if (this.#stopIfDue()) return;
     }
-    this.#since = 0;
+    this.#agreedSinceDivergence = 0;
     this.#enter({ at: agreed.at, damage: null });
   }
 
@@ -98,7 +98,7 @@ export class Quarantine {
    * Called when the node starts without state because its checkpoint is unreadable. That checkpoint, or a newer one, must then be
    * installed.
    */
-  lacks({ at }: Anchor, damage: SmaltiError, now: number): void {
+  onStateMissing({ at }: Anchor, damage: SmaltiError, now: number): void {
     this.#beginRepair(at, damage, now);
   }
 
@@ -112,7 +112,7 @@ export class Quarantine {
     this.#beginRepair(at, damage, now);
   }
 
-  /** True from {@link lacks} or {@link unreadable} until the state is replaced. */
+  /** True from {@link onStateMissing} or {@link unreadable} until the state is replaced. */
   get isUnreadable(): boolean {
     return this.#isUnreadable;
   }
@@ -123,7 +123,7 @@ export class Quarantine {
 
   #beginRepair(at: Cursor, damage: SmaltiError, now: number): void {
     this.#isUnreadable = true;
-    if (this.#why !== null) return;
+    if (this.#reason !== null) return;
     let hasAdvised = false;
     this.#repair = new DamageRepair(this.#deps.repair, now, this.#failures, (isImpossible) => {
       if (isImpossible && !hasAdvised) this.#adviseIfAlone(at, damage);
@@ -135,7 +135,7 @@ export class Quarantine {
 
   #adviseIfAlone(at: Cursor, damage: SmaltiError): void {
     const { consensus, self } = this.#deps.context;
-    if (this.#why === null || votersOf(consensus.configuration).some((key) => key !== self)) return;
+    if (this.#reason === null || votersOf(consensus.configuration).some((key) => key !== self)) return;
     const asks =
       consensus.configuration.learners.length === 0
         ? ''
@@ -168,18 +168,18 @@ export class Quarantine {
     return true;
   }
 
-  #enter(why: Distrust): void {
-    this.#why = distrusted(why, 'none');
-    this.#next = 0;
+  #enter(why: QuarantineReason): void {
+    this.#reason = quarantinedError(why, 'none');
+    this.#nextRequestAt = 0;
     this.#deps.enter(why);
   }
 
   /** Ends the quarantine after an agreed checkpoint has replaced the state. */
-  replaced(): void {
-    if (this.#why === null) return;
-    this.#why = null;
+  onStateReplaced(): void {
+    if (this.#reason === null) return;
+    this.#reason = null;
     // A repair of damage is not one of a divergence.
-    if (this.#since !== null && !this.#isUnreadable) this.#since = 0;
+    if (this.#agreedSinceDivergence !== null && !this.#isUnreadable) this.#agreedSinceDivergence = 0;
     this.#isUnreadable = false;
     this.#repair = null;
     if (this.#servesFrom === null) this.#deps.enter(null);
@@ -196,31 +196,31 @@ export class Quarantine {
   /** @returns the milliseconds until the next check is needed, unless an event comes first. */
   poll(now: number, agreed: Anchor | null): number {
     if (this.#stopIfDue()) return Number.POSITIVE_INFINITY;
-    if (this.#why === null) this.#serveIfReplayed();
+    if (this.#reason === null) this.#serveIfReplayed();
     const repair = this.#repair;
     if (repair !== null && now < repair.startsAt) return repair.startsAt - now;
     const localMs = repair?.poll(now) ?? Number.POSITIVE_INFINITY;
-    if (this.#why === null || agreed === null || repair?.isFirstAttempt === true) return localMs;
+    if (this.#reason === null || agreed === null || repair?.isFirstAttempt === true) return localMs;
     return Math.min(localMs, this.#askPeers(now, agreed));
   }
 
   #askPeers(now: number, newest: Anchor): number {
     const { isEmpty: isSaved } = this.#deps.unsaved;
-    if (isSaved && this.#awaitsSave) this.#next = 0;
+    if (isSaved && this.#awaitsSave) this.#nextRequestAt = 0;
     this.#awaitsSave = !isSaved;
-    if (now < this.#next) return this.#next - now;
-    this.#next = now + REPAIR_MS;
+    if (now < this.#nextRequestAt) return this.#nextRequestAt - now;
+    this.#nextRequestAt = now + REPAIR_RETRY_MS;
     // Try again to hand over leadership, in case no successor was ready before.
     this.#deps.context.consensus.transfer(null);
-    if (!isSaved) return REPAIR_MS;
+    if (!isSaved) return REPAIR_RETRY_MS;
     if (this.#mustStepDown())
       this.#deps.driver.step({ type: 'step-down', reason: 'it must fetch a checkpoint', lasting: true });
-    const choice = this.#repair?.choose(newest, this.#deps.ownAnchors());
+    const choice = this.#repair?.chooseCheckpoint(newest, this.#deps.ownAnchors());
     if (choice?.isNext === true) this.#deps.driver.step({ type: 'end-repair', cancels: true });
     const refusal = this.#deps.driver.repair(choice?.anchor ?? newest) ?? '';
-    if (refusal !== '' && refusal !== this.#refused)
+    if (refusal !== '' && refusal !== this.#lastRefusal)
       this.#deps.context.note('warn', `the state is not repaired yet: ${refusal}`);
-    this.#refused = refusal;
-    return REPAIR_MS;
+    this.#lastRefusal = refusal;
+    return REPAIR_RETRY_MS;
   }
 }

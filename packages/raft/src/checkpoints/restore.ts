@@ -18,8 +18,8 @@ import {
 } from '@smalti/core';
 import { call, run, type Steps } from '@smalti/core/steps';
 import { type GenesisEntry, openGenesisEntry } from '../bootstrap/bootstrap.ts';
-import { configurationOf } from '../engine/log/log.ts';
-import { discard } from '../machine/machine-calls.ts';
+import { decodeEntryConfiguration } from '../engine/log/log.ts';
+import { discardState } from '../machine/machine-calls.ts';
 import { CheckpointReader } from './checkpoint-reader.ts';
 import {
   canReplayFromStart,
@@ -27,7 +27,7 @@ import {
   isDamage,
   isUnsupported,
   type LoadDeps,
-  type Loaded,
+  type LoadedCheckpoint,
   loadSteps,
 } from './load.ts';
 import { findSupportedCheckpoint } from './supported-checkpoint.ts';
@@ -37,7 +37,7 @@ export type Restored =
   /** The log is complete, and the state machine starts empty. */
   | { readonly type: 'log' }
   /** A checkpoint, and the log after it. */
-  | { readonly type: 'checkpoint'; readonly loaded: Loaded }
+  | { readonly type: 'checkpoint'; readonly loaded: LoadedCheckpoint }
   /**
    * The log was compacted or begins with a dropped machine version, and no later checkpoint is readable. The node replicates and votes, but applies
    * nothing until it has fetched the checkpoint `anchor` from its peers.
@@ -56,7 +56,7 @@ export function genesisEntryOf(restored: Restored): GenesisEntry | null {
 }
 
 /** Reads the group time of the log's last entry, which may be the genesis entry or the checkpoint's marker entry. */
-export function lastStampOf(
+export function readLastStamp(
   log: GroupLog,
   restored: Restored,
   genesisEntry: GenesisEntry,
@@ -104,13 +104,13 @@ function* restoreSteps(deps: RestoreDeps): Steps<Restored> {
   for (const manifest of agreed.reverse()) {
     const anchor = anchorOf(manifest);
     try {
-      const loaded = yield* loadOrMend(deps, anchor);
+      const loaded = yield* loadOrRepair(deps, anchor);
       const strange = foreignClusterError(log, anchor, loaded.genesisEntry);
       if (strange !== null) {
-        discard(loaded);
+        discardState(loaded);
         throw strange;
       }
-      yield* joinLog(log, loaded);
+      yield* alignLogWithCheckpoint(log, loaded);
       return { type: 'checkpoint', loaded };
     } catch (error) {
       if (damage !== null && isUnsupported(error)) break;
@@ -127,10 +127,10 @@ function* restoreSteps(deps: RestoreDeps): Steps<Restored> {
 
 function* withoutCheckpoint(deps: RestoreDeps, damage: SmaltiError | null): Steps<Restored> {
   const { log, machine } = deps;
-  if (log.base.index > 0) return yield* needsState(deps, damage);
+  if (log.base.index > 0) return yield* restoreWithoutState(deps, damage);
   const genesisEntry = versionsOf(machine).oldest > 1 ? storedGenesisEntry(deps) : null;
   if (genesisEntry === null || canReplayFromStart(machine, genesisEntry)) return { type: 'log' };
-  if (damage !== null) return yield* needsState(deps, damage);
+  if (damage !== null) return yield* restoreWithoutState(deps, damage);
   return (yield* needsLaterState(deps, log.base.index)) ?? { type: 'log' };
 }
 
@@ -152,8 +152,9 @@ function* needsLaterState(deps: RestoreDeps, index: Index): Steps<Restored | nul
  * and a sole voter has no peer to fetch it from. The chunk is rebuilt from entry 1, taken from the log or from the node's stored genesis
  * entries.
  */
-function* loadOrMend(deps: RestoreDeps, anchor: Anchor): Steps<Loaded> {
-  const load = (): Steps<Loaded> => loadSteps(readerOf(deps, anchor), anchor, deps.machine, deps);
+function* loadOrRepair(deps: RestoreDeps, anchor: Anchor): Steps<LoadedCheckpoint> {
+  const load = (): Steps<LoadedCheckpoint> =>
+    loadSteps(createReader(deps, anchor), anchor, deps.machine, deps);
   const earlierDamage = deps.views?.damage;
   try {
     return yield* load();
@@ -170,13 +171,13 @@ function* loadOrMend(deps: RestoreDeps, anchor: Anchor): Steps<Loaded> {
 function* repairGenesisChunk(deps: RestoreDeps, anchor: Anchor, damaged: unknown): Steps<boolean> {
   const genesisEntry = storedGenesisEntry(deps);
   if (genesisEntry === null) return false;
-  const reader = readerOf(deps, anchor);
+  const reader = createReader(deps, anchor);
   try {
     const header = yield* reader.root();
     const source = itemSource([{ key: new Uint8Array(0), value: genesisEntry.entry.frame }]);
     const sections = new Map([[StateSection.birth, source]]);
-    const cutter = new CheckpointCutter({ header, sections, hasher: deps.hasher });
-    const chunk = cutter.step(Number.POSITIVE_INFINITY).find(({ name }) => name === damaged);
+    const chunker = new CheckpointCutter({ header, sections, hasher: deps.hasher });
+    const chunk = chunker.step(Number.POSITIVE_INFINITY).find(({ name }) => name === damaged);
     if (chunk === undefined) return false;
     yield* call<void>((done) => deps.store.put(new Map([[chunk.name, chunk.bytes]]), done));
     return true;
@@ -200,7 +201,7 @@ function foreignClusterError(
 }
 
 /** Handles a log that cannot be replayed from its first entry, and for which no agreed checkpoint is readable. */
-function* needsState(deps: RestoreDeps, damage: SmaltiError | null): Steps<Restored> {
+function* restoreWithoutState(deps: RestoreDeps, damage: SmaltiError | null): Steps<Restored> {
   const manifests = [...deps.store.manifests()].reverse();
   const newest = manifests.find(({ agreed }) => agreed);
   const genesisEntry = newest === undefined ? null : yield* findGenesisEntry(deps, manifests);
@@ -230,7 +231,7 @@ function* needsState(deps: RestoreDeps, damage: SmaltiError | null): Steps<Resto
 function isOnlyMember(self: PeerId, { configurations, hardState }: GroupLog): boolean {
   const committed = configurations.findLastIndex(({ index }) => index <= hardState.commit);
   return configurations.slice(Math.max(committed, 0)).every((entry) => {
-    const configuration = configurationOf(entry);
+    const configuration = decodeEntryConfiguration(entry);
     return configuration !== null && membersOf(configuration).every(({ id }) => id === self);
   });
 }
@@ -242,7 +243,7 @@ function isOnlyMember(self: PeerId, { configurations, hardState }: GroupLog): bo
 function* findGenesisEntry(deps: RestoreDeps, manifests: readonly Manifest[]): Steps<GenesisEntry | null> {
   for (const manifest of manifests) {
     try {
-      return yield* genesisEntrySteps(readerOf(deps, anchorOf(manifest)));
+      return yield* genesisEntrySteps(createReader(deps, anchorOf(manifest)));
     } catch (error) {
       if (!isDamage(error)) throw error;
     }
@@ -276,7 +277,10 @@ function storedGenesisEntry({
  * Resets the log to the checkpoint's position unless the log already holds the entry at that position. Then records that the entry is
  * committed.
  */
-function* joinLog(log: GroupLog, { anchor: { at }, configuration }: Loaded): Steps<void> {
+function* alignLogWithCheckpoint(
+  log: GroupLog,
+  { anchor: { at }, configuration }: LoadedCheckpoint,
+): Steps<void> {
   const { hardState } = log;
   const holds = log.termAt(at.index) === at.term;
   if (holds && hardState.commit >= at.index) return;
@@ -300,7 +304,7 @@ function* joinLog(log: GroupLog, { anchor: { at }, configuration }: Loaded): Ste
   });
 }
 
-function readerOf(deps: RestoreDeps, anchor: Anchor): CheckpointReader {
+function createReader(deps: RestoreDeps, anchor: Anchor): CheckpointReader {
   return new CheckpointReader(deps, anchor, () => false);
 }
 

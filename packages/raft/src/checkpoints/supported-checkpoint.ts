@@ -32,10 +32,11 @@ export function* findSupportedCheckpoint(
     );
     for (const entry of entries) {
       isNeeded ||= entry.kind === EntryKind.command;
-      if (entry.index < supportedFrom && activates(entry, versions)) supportedFrom = entry.index;
+      if (entry.index < supportedFrom && activatesSupportedVersion(entry, versions))
+        supportedFrom = entry.index;
       if (entry.index < supportedFrom) continue;
       if (!isNeeded) return null;
-      const anchor = agreedBy(entry, log);
+      const anchor = decodeAgreedAnchor(entry, log);
       if (anchor !== null && anchor.at.index > supportedFrom) return anchor;
     }
     next = (entries.at(-1)?.index ?? log.last.index) + 1;
@@ -43,12 +44,12 @@ export function* findSupportedCheckpoint(
   return null;
 }
 
-function activates(entry: Entry, { oldest, newest }: KnownVersions): boolean {
+function activatesSupportedVersion(entry: Entry, { oldest, newest }: KnownVersions): boolean {
   const version = entry.kind === EntryKind.version ? tryDecode(entry, decodeMachineVersion) : null;
   return version !== null && version >= oldest && version <= newest;
 }
 
-function agreedBy(entry: Entry, log: GroupLog): Anchor | null {
+function decodeAgreedAnchor(entry: Entry, log: GroupLog): Anchor | null {
   const outcome = entry.kind === EntryKind.outcome ? tryDecode(entry, decodeOutcome) : null;
   if (outcome?.verdict !== 'agreed') return null;
   const term = log.termAt(outcome.marker);

@@ -34,7 +34,7 @@ export interface Consensus {
   /** Group time, in milliseconds. On a follower it is an estimate. */
   readonly groupTime: number;
   /** The change of calendar time that this node must log as leader; null if the applied lead stands. */
-  readonly dueLead: CalendarLeadChange | null;
+  readonly dueCalendarLead: CalendarLeadChange | null;
   /** Returns the term of the entry at `index`, or undefined if it is unknown. */
   termAt(index: Index): Term | undefined;
   /** Leader only: returns a follower's replication state, or null if it is not tracked. */
@@ -50,10 +50,10 @@ export interface Consensus {
   transfer(to: string | null): string | null;
 }
 
-const NO_MEMBER = 'this node is uninitialized';
+const UNINITIALIZED_REASON = 'this node is uninitialized';
 
 /** The consensus view of a node that belongs to no cluster. */
-export const BLANK: Consensus = {
+export const UNINITIALIZED_CONSENSUS: Consensus = {
   view: null,
   leads: false,
   leader: null,
@@ -62,11 +62,11 @@ export const BLANK: Consensus = {
   changing: false,
   commit: 0 as Index,
   groupTime: 0,
-  dueLead: null,
+  dueCalendarLead: null,
   termAt: () => undefined,
   peerOf: () => null,
-  change: () => ({ reason: 'not-leader', text: NO_MEMBER }),
-  transfer: () => NO_MEMBER,
+  change: () => ({ reason: 'not-leader', text: UNINITIALIZED_REASON }),
+  transfer: () => UNINITIALIZED_REASON,
 };
 
 /**

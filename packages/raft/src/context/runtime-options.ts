@@ -39,7 +39,7 @@ export interface RuntimeOptions {
   readonly keys: readonly Uint8Array[];
   /** The candidate group ids: the `group` option first, then those derived from the keys. */
   readonly groups: readonly GroupId[];
-  readonly named: ReadonlyMap<PeerId, string>;
+  readonly configuredPeers: ReadonlyMap<PeerId, string>;
   readonly bootstrap: boolean;
   readonly bootstrapWarning?: (() => Promise<string | null>) | undefined;
   readonly restored?: RestoreRecord | undefined;
@@ -48,11 +48,11 @@ export interface RuntimeOptions {
   /** The join option of the same name. */
   readonly leasesAreOrphaned?: boolean;
   /** How long an uninitialized node listens before it bootstraps, in milliseconds. */
-  readonly listenMs: number;
-  /** Addresses of members to dial, in addition to those in `named`. */
-  readonly contacts: readonly string[];
+  readonly bootstrapDelayMs: number;
+  /** Addresses of members to dial, in addition to those in `configuredPeers`. */
+  readonly joinAddresses: readonly string[];
   /** True if this node may join a cluster of which it is not a member. */
-  readonly joins: boolean;
+  readonly mayJoin: boolean;
   readonly discovery: Discovery | null;
   /** True if discovered nodes may bootstrap without `members.init()`. */
   readonly autoInit: boolean;
@@ -67,7 +67,7 @@ export interface RuntimeOptions {
   /** The audit callback for administrative operations, or null. */
   readonly ordered: AuditCallback;
   /** Returns true if the store has this cluster's log under another group id. */
-  readonly holds: (cluster: ClusterId) => boolean;
+  readonly hasLogOfCluster: (cluster: ClusterId) => boolean;
   /** The cluster that this node must belong to; null for any. */
   readonly cluster: ClusterId | null;
   readonly timing: Timing;

@@ -21,23 +21,23 @@ import type { ClockStatus } from '../api/status.ts';
 import { Retry } from '../async/retry.ts';
 import type { Consensus } from '../context/context.ts';
 import { Engine } from '../engine/engine.ts';
-import type { Effect, EngineRole, Input, LogShape, ProposalPosition } from '../engine/io.ts';
-import { configurationOf } from '../engine/log/log.ts';
+import type { Effect, EngineRole, Input, LogMetadata, ProposalPosition } from '../engine/io.ts';
+import { decodeEntryConfiguration } from '../engine/log/log.ts';
 import type { ChangeRefusal, ConfigurationChange } from '../engine/membership/membership.ts';
 import type { Message } from '../engine/messages.ts';
 import type { EngineOptions } from '../engine/state/core.ts';
-import type { Fresh } from '../engine/state/substates.ts';
+import type { StalenessBound } from '../engine/state/substates.ts';
 import type { CalendarLeadChange } from '../engine/time/calendar.ts';
-import { pulseIntervalMs } from '../engine/timing.ts';
+import { keepaliveIntervalMs } from '../engine/timing.ts';
 import type { EngineView, PeerView, SessionView } from '../engine/view.ts';
-import { Pulses } from './keepalives.ts';
+import { Keepalives } from './keepalives.ts';
 
 /** Even an idle group is checked at least once in this multiple of the maximum election timeout. */
-const QUIET_TIMEOUTS = 4;
+const MAX_IDLE_TIMEOUTS = 4;
 
 /** The interval at which a full disk is probed for free space, and the number of bytes that each probe requests. */
-const PROBE_MS = 1_000;
-const PROBE_BYTES = 64 * 1024;
+const DISK_PROBE_INTERVAL_MS = 1_000;
+const DISK_PROBE_BYTES = 64 * 1024;
 
 const STOPPED = 'the node has stopped';
 
@@ -72,7 +72,7 @@ export interface DriverPort {
   emit(event: DriverEvent): void;
   send(to: MemberKey, message: Message): void;
   /** Returns the keepalive of the connection to this peer, or null. */
-  pulseOf(peer: MemberKey): BondPulse | null;
+  keepaliveOf(peer: MemberKey): BondPulse | null;
   /** Returns the applied lead of group time over calendar time, or null if the state machine has no calendar. */
   calendarLead?(): number | null;
   /** Stops the node with a fatal error. */
@@ -82,9 +82,9 @@ export interface DriverPort {
 }
 
 /** Converts a stored log's metadata into the engine's form. */
-export function shapeOf(log: GroupLog): LogShape {
+export function readLogMetadata(log: GroupLog): LogMetadata {
   const configurations = log.configurations.flatMap((entry) => {
-    const configuration = configurationOf(entry);
+    const configuration = decodeEntryConfiguration(entry);
     return configuration === null ? [] : [{ index: entry.index, configuration }];
   });
   return { base: log.base, last: log.last, terms: log.terms, configurations };
@@ -99,16 +99,16 @@ export class Driver implements Consensus {
   readonly #log: GroupLog;
   readonly #clock: Clock;
   readonly #port: DriverPort;
-  readonly #pulses: Pulses;
+  readonly #keepalives: Keepalives;
   #timer: Timer | null = null;
   #timerAt = Number.POSITIVE_INFINITY;
   /** Probes a full disk for free space. */
-  readonly #probe: Retry;
+  readonly #diskProbe: Retry;
   #proposing = 0;
   #pendingWrites = 0;
   #finishedWrites = 0;
-  /** True if the current timer tick has had no effect except extending the pulses (keepalives). */
-  #quiet = false;
+  /** True if the current timer tick has had no effect except extending the keepalives. */
+  #isIdleTick = false;
   /** The engine's answer to the request in the current step. */
   #answer: unknown = null;
   /** The callback for the current step's log reset, called once the reset is durable. */
@@ -128,15 +128,20 @@ export class Driver implements Consensus {
     this.#clock = clock;
     this.#port = port;
     this.#last = log.last;
-    this.#probe = new Retry(clock, PROBE_MS, () => {
-      log.probe(PROBE_BYTES, (error) => this.#probed(error));
+    this.#diskProbe = new Retry(clock, DISK_PROBE_INTERVAL_MS, () => {
+      log.probe(DISK_PROBE_BYTES, (error) => this.#onDiskProbed(error));
     });
-    const pulseOf = (peer: MemberKey): BondPulse | null => port.pulseOf(peer);
-    const pulseMs = pulseIntervalMs(options);
-    this.#pulses = new Pulses(clock, pulseMs, QUIET_TIMEOUTS * options.electionMaxMs, pulseOf);
-    const recovered = { hardState: log.hardState, shape: shapeOf(log), lastStamp };
+    const keepaliveOf = (peer: MemberKey): BondPulse | null => port.keepaliveOf(peer);
+    const keepaliveMs = keepaliveIntervalMs(options);
+    this.#keepalives = new Keepalives(
+      clock,
+      keepaliveMs,
+      MAX_IDLE_TIMEOUTS * options.electionMaxMs,
+      keepaliveOf,
+    );
+    const recovered = { hardState: log.hardState, shape: readLogMetadata(log), lastStamp };
     this.#engine = new Engine(options, recovered, clock.now());
-    this.arm();
+    this.armTimer();
   }
 
   get view(): EngineView {
@@ -192,8 +197,8 @@ export class Driver implements Consensus {
   }
 
   /** The newest known bound on staleness, or null. */
-  get fresh(): Fresh | null {
-    return this.#engine.fresh;
+  get stalenessBound(): StalenessBound | null {
+    return this.#engine.stalenessBound;
   }
 
   /** The current group time, in milliseconds. On a follower it is an estimate. */
@@ -209,10 +214,10 @@ export class Driver implements Consensus {
     return leadMs === 0 ? { groupTime, aheadMs } : { groupTime, aheadMs, leadMs };
   }
 
-  get dueLead(): CalendarLeadChange | null {
+  get dueCalendarLead(): CalendarLeadChange | null {
     const previousMs = this.leads ? (this.#port.calendarLead?.() ?? null) : null;
     if (previousMs === null) return null;
-    const leadMs = this.#engine.dueLead(this.#clock.now(), this.#clock.wallNow(), previousMs);
+    const leadMs = this.#engine.dueCalendarLead(this.#clock.now(), this.#clock.wallNow(), previousMs);
     return leadMs === null ? null : { leadMs, previousMs };
   }
 
@@ -231,8 +236,8 @@ export class Driver implements Consensus {
     return this.#finishedWrites;
   }
 
-  get isFull(): boolean {
-    return this.#engine.isFull;
+  get isDiskFull(): boolean {
+    return this.#engine.isDiskFull;
   }
 
   /** True if this node is catching up, or if its leader has committed more entries. */
@@ -244,16 +249,17 @@ export class Driver implements Consensus {
     return this.#engine.termAt(index);
   }
 
-  recent(first: Index, last: Index, maxBytes: number): readonly Entry[] | null {
-    return this.#engine.recent(first, last, maxBytes);
+  entriesInMemory(first: Index, last: Index, maxBytes: number): readonly Entry[] | null {
+    return this.#engine.entriesInMemory(first, last, maxBytes);
   }
 
   /** Passes an input to the engine and executes the resulting effects. */
   step(input: Input): void {
     if (this.#closed) return;
     try {
-      for (const { peer, at } of this.#pulses.news()) this.#take({ type: 'pulse', peer, at });
-      this.#take(input);
+      for (const { peer, at } of this.#keepalives.takeArrivals())
+        this.#stepEngine({ type: 'keepalive', peer, at });
+      this.#stepEngine(input);
       const { last } = this.#engine;
       if (last.index !== this.#last.index || last.term !== this.#last.term) {
         this.#last = last;
@@ -264,16 +270,16 @@ export class Driver implements Consensus {
     }
   }
 
-  #take(input: Input): void {
+  #stepEngine(input: Input): void {
     const effects = this.#engine.step(this.#clock.now(), this.#clock.wallNow(), input);
     let under: MemberKey | null = null;
     for (const effect of effects) {
-      if (effect.type !== 'beat') this.#quiet = false;
+      if (effect.type !== 'send-keepalives') this.#isIdleTick = false;
       // Handle the `rest` (quiescence) effect last, because a `role` effect for a new leader must first end the previous quiescence.
-      if (effect.type === 'rest') under = effect.under;
-      else this.#run(effect);
+      if (effect.type === 'quiesce') under = effect.under;
+      else this.#runEffect(effect);
     }
-    if (under !== null) this.#pulses.rest(under);
+    if (under !== null) this.#keepalives.acceptFrom(under);
   }
 
   /**
@@ -286,7 +292,7 @@ export class Driver implements Consensus {
     writers: readonly MemberKey[] = [],
     position?: ProposalPosition,
   ): readonly Entry[] | null {
-    return this.#ask<readonly Entry[] | null>({ type: 'propose', drafts, writers, position }, null);
+    return this.#stepForAnswer<readonly Entry[] | null>({ type: 'propose', drafts, writers, position }, null);
   }
 
   /**
@@ -294,11 +300,11 @@ export class Driver implements Consensus {
    * entry.
    */
   reserveStamp(): number | null {
-    return this.#ask<number | null>({ type: 'stamp' }, null);
+    return this.#stepForAnswer<number | null>({ type: 'stamp' }, null);
   }
 
   /** @param stopped the answer to return if the node has stopped. */
-  #ask<Answer>(input: Input, stopped: Answer): Answer {
+  #stepForAnswer<Answer>(input: Input, stopped: Answer): Answer {
     this.#answer = stopped;
     this.step(input);
     const answer = this.#answer as Answer;
@@ -307,7 +313,7 @@ export class Driver implements Consensus {
   }
 
   /** Adds the time of sending, which may be long after the engine created the message. */
-  #dated(message: Message): Message {
+  #withSendTime(message: Message): Message {
     switch (message.type) {
       case 'heartbeat':
         return this.#engine.agreesOnTime ? { ...message, time: this.groupTime } : message;
@@ -330,12 +336,12 @@ export class Driver implements Consensus {
   }
 
   /** Passes a sync session's request to the engine. Returns the reason for a refusal, or null. */
-  ask(request: SyncSessionRequest): string | null {
-    return this.#ask<string | null>(request, STOPPED);
+  submitSessionRequest(request: SyncSessionRequest): string | null {
+    return this.#stepForAnswer<string | null>(request, STOPPED);
   }
 
   /** Sets the newest agreed checkpoint on this node's disk, which a leader announces to lagging followers. */
-  announce(anchor: Anchor): void {
+  announceCheckpoint(anchor: Anchor): void {
     this.step({ type: 'anchor', anchor });
   }
 
@@ -371,60 +377,66 @@ export class Driver implements Consensus {
     done: StoreCallback,
   ): string | null {
     this.#resetDone = done;
-    const refusal = this.ask({ type: 'session-install', epoch, anchor, configuration, stamp });
+    const refusal = this.submitSessionRequest({
+      type: 'session-install',
+      epoch,
+      anchor,
+      configuration,
+      stamp,
+    });
     this.#resetDone = null;
     return refusal;
   }
 
   /** Opens a session that repairs the state with this checkpoint or a newer one. Returns the reason for a refusal, or null. */
   repair(anchor: Anchor): string | null {
-    return this.ask({ type: 'repair', anchor });
+    return this.submitSessionRequest({ type: 'repair', anchor });
   }
 
   change(changes: readonly ConfigurationChange[], force: boolean, asOf?: Index): ChangeRefusal | Index {
     const input = { type: 'change', changes, force, ...(asOf === undefined ? {} : { asOf }) } as const;
-    return this.#ask<ChangeRefusal | Index>(input, { reason: 'not-leader', text: STOPPED });
+    return this.#stepForAnswer<ChangeRefusal | Index>(input, { reason: 'not-leader', text: STOPPED });
   }
 
   transfer(to: string | null): string | null {
-    return this.#ask<string | null>({ type: 'transfer', to }, STOPPED);
+    return this.#stepForAnswer<string | null>({ type: 'transfer', to }, STOPPED);
   }
 
   /** Sets the timer for the engine's next deadline. Called at the end of each event loop turn. */
-  arm(): void {
+  armTimer(): void {
     if (this.#closed) return;
-    const at = this.#pulses.wakeTime(this.#engine.nextDeadline());
+    const at = this.#keepalives.wakeTime(this.#engine.nextDeadline());
     if (this.#timer !== null && at >= this.#timerAt) return;
     this.#timer?.cancel();
     this.#timerAt = at;
     this.#timer = this.#clock.setTimer(Math.max(0, at - this.#clock.now()), () => {
       this.#timer = null;
       this.#timerAt = Number.POSITIVE_INFINITY;
-      this.#quiet = true;
+      this.#isIdleTick = true;
       this.step({ type: 'tick' });
       // A routine check of a quiescent group need not wake the group's other components.
-      if (!this.#quiet || this.dueLead !== null) this.#port.wake();
-      this.arm();
+      if (!this.#isIdleTick || this.dueCalendarLead !== null) this.#port.wake();
+      this.armTimer();
     });
   }
 
   close(): void {
     this.#closed = true;
-    this.#pulses.end();
+    this.#keepalives.end();
     this.#timer?.cancel();
-    this.#probe.close();
+    this.#diskProbe.close();
   }
 
-  #run(effect: Exclude<Effect, { type: 'rest' }>): void {
+  #runEffect(effect: Exclude<Effect, { type: 'quiesce' }>): void {
     switch (effect.type) {
       case 'persist':
         this.#persist(effect);
         return;
       case 'reset':
-        this.#reset(effect);
+        this.#resetLog(effect);
         return;
       case 'send':
-        this.#port.send(effect.to, this.#dated(effect.message));
+        this.#port.send(effect.to, this.#withSendTime(effect.message));
         return;
       case 'proposed':
         this.#answer = effect.entries;
@@ -449,11 +461,11 @@ export class Driver implements Consensus {
           this.#port.wake();
         });
         return;
-      case 'beat':
-        this.#pulses.beat(effect.to, effect.forMs);
+      case 'send-keepalives':
+        this.#keepalives.sendTo(effect.to, effect.forMs);
         return;
       case 'role':
-        this.#pulses.end();
+        this.#keepalives.end();
         this.#port.emit(effect);
         return;
       default:
@@ -464,7 +476,7 @@ export class Driver implements Consensus {
   #persist(effect: Extract<Effect, { type: 'persist' }>): void {
     const { seq, truncateFrom, entries, hardState } = effect;
     const proposal = entries.length > 0 && this.leads;
-    if (truncateFrom !== null) this.#cut((truncateFrom - 1) as Index);
+    if (truncateFrom !== null) this.#reportTruncation((truncateFrom - 1) as Index);
     if (entries.length > 0) this.#port.emit({ type: 'written', entries });
     if (proposal) this.#proposing += 1;
     const write: LogWrite = {
@@ -475,46 +487,46 @@ export class Driver implements Consensus {
     this.#pendingWrites += 1;
     this.#log.write(write, (error) => {
       if (proposal) this.#proposing -= 1;
-      this.#settled(seq, error);
+      this.#onWriteEnded(seq, error);
     });
   }
 
-  #reset(effect: Extract<Effect, { type: 'reset' }>): void {
+  #resetLog(effect: Extract<Effect, { type: 'reset' }>): void {
     const { seq, cursor, hardState, configuration } = effect;
     const done = this.#resetDone;
     this.#pendingWrites += 1;
     this.#log.resetTo(cursor, hardState, configuration, (error) => {
-      this.#settled(seq, error);
+      this.#onWriteEnded(seq, error);
       done?.(error);
     });
   }
 
-  #settled(seq: number, error: SmaltiError | null): void {
+  #onWriteEnded(seq: number, error: SmaltiError | null): void {
     this.#pendingWrites -= 1;
     if (error === null) this.#finishedWrites += 1;
     if (error === null) this.step({ type: 'persisted', seq });
-    else if (error.code === 'STORAGE_FULL') this.#full(seq);
+    else if (error.code === 'STORAGE_FULL') this.#onDiskFull(seq);
     else this.#fault(error);
     this.#port.wake();
   }
 
   /** Reports a truncation, even if the same step appends enough entries to restore the log's length. */
-  #cut(index: Index): void {
+  #reportTruncation(index: Index): void {
     const term = this.#engine.termAt(index);
     if (term === undefined) return;
     this.#last = { index, term };
     this.#port.emit({ type: 'end', at: this.#last });
   }
 
-  #full(seq: number): void {
-    this.step({ type: 'disk-full', seq, shape: shapeOf(this.#log) });
-    this.#probe.later();
+  #onDiskFull(seq: number): void {
+    this.step({ type: 'disk-full', seq, shape: readLogMetadata(this.#log) });
+    this.#diskProbe.schedule();
   }
 
-  #probed(error: SmaltiError | null): void {
+  #onDiskProbed(error: SmaltiError | null): void {
     if (this.#closed) return;
     if (error?.code === 'STORAGE_FULL') {
-      this.#probe.later();
+      this.#diskProbe.schedule();
       return;
     }
     if (error !== null) this.#fault(error);

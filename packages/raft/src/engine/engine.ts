@@ -16,46 +16,53 @@ import {
   postponeCampaign,
   suspend,
 } from './elections/election.ts';
-import { distrust } from './elections/rollback.ts';
+import { handleRollback } from './elections/rollback.ts';
 import { checkDisk, checkEventLoop, timeRound, timeWrite } from './elections/slow-leader.ts';
 import { beginTransfer, expireTransfer } from './elections/transfer.ts';
 import { receive } from './inbox.ts';
-import type { Effect, EngineRole, Input, LogShape, ProposalPosition } from './io.ts';
-import { change, notifyRemoved, settleConfiguration } from './membership/reconfiguration.ts';
+import type { Effect, EngineRole, Input, LogMetadata, ProposalPosition } from './io.ts';
+import { beginChange, handleConfigurationCommit, notifyRemoved } from './membership/reconfiguration.ts';
 import {
   completeWrite,
+  discardPendingWrites,
   flushOutbox,
   flushWrites,
   nextStamp,
   stageEntries,
-  voidWrites,
 } from './persistence.ts';
 import { expireReads, handleRead, replyTimeoutMs, startRound } from './reads/reads.ts';
 import { advanceCommit, followCommit } from './replication/commit.ts';
 import { acknowledge } from './replication/follower.ts';
 import { makeEager } from './replication/observers.ts';
-import { handlePulseRejection, recordPulse } from './replication/quiescence.ts';
+import { handleKeepaliveRejection, recordKeepalive } from './replication/quiescence.ts';
 import {
-  beatOrRest,
   broadcastAppends,
   broadcastCommit,
   broadcastHeartbeats,
   handleLogRead,
+  heartbeatOrQuiesce,
   peerBonded,
   peerUnbonded,
   serveObservers,
 } from './replication/replication.ts';
-import { handleArriving } from './replication/slow-links.ts';
-import { type Core, diskIsStalled, type EngineOptions, newCore, note, type Recovered } from './state/core.ts';
+import { handleBytesArriving } from './replication/slow-links.ts';
+import {
+  type Core,
+  diskIsStalled,
+  type EngineOptions,
+  emitLogLine,
+  newCore,
+  type Recovered,
+} from './state/core.ts';
 import { quorumValue } from './state/quorum.ts';
-import type { Fresh } from './state/substates.ts';
-import { prune, takeAnchor } from './sync-session/anchors.ts';
+import type { StalenessBound } from './state/substates.ts';
+import { prune, recordAnchor } from './sync-session/anchors.ts';
 import { beginRepair, endRepair, install, mayInstall } from './sync-session/install.ts';
 import { appendCommitted, commitInSession, finishSession } from './sync-session/session-requests.ts';
-import { dueLead } from './time/calendar.ts';
+import { dueCalendarLead } from './time/calendar.ts';
 import { clockJumped, groupTime, isAgreed, knowsTime } from './time/group-time.ts';
 import { noteLastStamp } from './time/time-jumps.ts';
-import { type EngineView, type SessionView, sessionViewOf, viewOf } from './view.ts';
+import { createEngineView, createSessionView, type EngineView, type SessionView } from './view.ts';
 
 /** The consensus rules, without I/O, clocks or promises. Equal options and inputs give equal effects, which the driver executes. */
 export class Engine {
@@ -88,21 +95,21 @@ export class Engine {
     core.now = now;
     core.wall = wall;
     core.effects = [];
-    core.memo = null;
+    core.cachedAppend = null;
     const { role, term, leader } = core;
     // Handle expired deadlines before the input, because the process may have been paused. A keepalive is the exception: it arrived
     // earlier, and is merely reported to the engine late.
-    if (input.type === 'pulse') recordPulse(core, input.peer, input.at);
-    else this.#deadlines();
-    this.#take(input);
-    settleConfiguration(core);
+    if (input.type === 'keepalive') recordKeepalive(core, input.peer, input.at);
+    else this.#handleDeadlines();
+    this.#handleInput(input);
+    handleConfigurationCommit(core);
     acknowledge(core);
     flushWrites(core);
     flushOutbox(core);
     if (role !== core.role || term !== core.term || leader !== core.leader) {
       core.effects.push({ type: 'role', role: core.role, term: core.term, leader: core.leader });
     }
-    this.#showConfiguration();
+    this.#emitConfiguration();
     return core.effects;
   }
 
@@ -124,16 +131,16 @@ export class Engine {
   }
 
   get view(): EngineView {
-    this.#view ??= viewOf(this.#core);
+    this.#view ??= createEngineView(this.#core);
     return this.#view;
   }
 
   get session(): SessionView | null {
-    return sessionViewOf(this.#core);
+    return createSessionView(this.#core);
   }
 
   /** The newest known bound on staleness, or null. */
-  get fresh(): Fresh | null {
+  get stalenessBound(): StalenessBound | null {
     return this.#core.freshness.newest;
   }
 
@@ -174,14 +181,16 @@ export class Engine {
     return this.#core.commit;
   }
 
-  get isFull(): boolean {
+  get isDiskFull(): boolean {
     return this.#core.disk.full;
   }
 
   /** True if this node is catching up, or if its leader has committed more entries. */
   get lacksEntries(): boolean {
-    const { session, role, leader, announced, commit } = this.#core;
-    return session?.lacks === true || (role === 'follower' && leader !== null && announced > commit);
+    const { session, role, leader, leaderCommit, commit } = this.#core;
+    return (
+      session?.lacksEntries === true || (role === 'follower' && leader !== null && leaderCommit > commit)
+    );
   }
 
   get base(): Cursor {
@@ -203,8 +212,8 @@ export class Engine {
   }
 
   /** Returns the lead of group time over calendar time that this leader must log in place of `leadMs`, or null. */
-  dueLead(now: number, wall: number, leadMs: number): number | null {
-    return dueLead(this.#core, now, wall, leadMs);
+  dueCalendarLead(now: number, wall: number, leadMs: number): number | null {
+    return dueCalendarLead(this.#core, now, wall, leadMs);
   }
 
   /** Returns true if {@link groupTime} is based on recent information. */
@@ -222,11 +231,11 @@ export class Engine {
   }
 
   /** Returns in-memory entries from `first` on, or null if `first` is not in memory. */
-  recent(first: Index, last: Index, maxBytes: number): readonly Entry[] | null {
+  entriesInMemory(first: Index, last: Index, maxBytes: number): readonly Entry[] | null {
     return this.#core.log.slice(first, last, maxBytes);
   }
 
-  #take(input: Input): void {
+  #handleInput(input: Input): void {
     const core = this.#core;
     switch (input.type) {
       case 'tick':
@@ -252,54 +261,54 @@ export class Engine {
         handleRead(core, input.id);
         return;
       case 'persisted':
-        if (completeWrite(core, input.seq)) this.#durable();
+        if (completeWrite(core, input.seq)) this.#onWriteDurable();
         return;
       case 'disk-full':
         this.#diskFull(input.seq, input.shape);
         return;
       case 'space-back':
-        if (core.disk.full) note(core, 'info', 'the disk has free space again');
+        if (core.disk.full) emitLogLine(core, 'info', 'the disk has free space again');
         core.disk.full = false;
         return;
-      case 'pulse':
+      case 'keepalive':
         return;
       case 'objected':
-        handlePulseRejection(core, input.peer);
+        handleKeepaliveRejection(core, input.peer);
         return;
       case 'arriving':
-        handleArriving(core, input.peer);
+        handleBytesArriving(core, input.peer);
         return;
       case 'bonded':
-        peerBonded(core, input.peer, input.boot, input.pulses);
+        peerBonded(core, input.peer, input.boot, input.hasKeepalives);
         return;
       case 'unbonded':
         peerUnbonded(core, input.peer, input.departed);
         return;
       case 'session-append':
-        this.#answer(appendCommitted(core, input.epoch, input.entries));
+        this.#answerSession(appendCommitted(core, input.epoch, input.entries));
         return;
       case 'session-commit':
-        this.#answer(commitInSession(core, input.epoch, input.at));
+        this.#answerSession(commitInSession(core, input.epoch, input.at));
         return;
       case 'session-finish':
-        this.#answer(finishSession(core, input.epoch, input.at));
+        this.#answerSession(finishSession(core, input.epoch, input.at));
         return;
       case 'session-progress':
         postponeCampaign(core, input.epoch, input.isInstalling);
         return;
       case 'session-install': {
         const { epoch, anchor, configuration, stamp } = input;
-        this.#answer(install(core, epoch, anchor, configuration, stamp));
+        this.#answerSession(install(core, epoch, anchor, configuration, stamp));
         return;
       }
       case 'repair':
-        this.#answer(beginRepair(core, input.anchor));
+        this.#answerSession(beginRepair(core, input.anchor));
         return;
       case 'end-repair':
         endRepair(core, input.cancels);
         return;
       case 'anchor':
-        takeAnchor(core, input.anchor);
+        recordAnchor(core, input.anchor);
         return;
       case 'prune':
         prune(core, input.through);
@@ -309,11 +318,11 @@ export class Engine {
         return;
       case 'step-down':
         if (input.lasting) core.reluctant = true;
-        core.unfit ||= input.lasting;
+        core.declinesLeadership ||= input.lasting;
         if (core.role !== 'follower') handOver(core, input.reason);
         return;
-      case 'distrust':
-        distrust(core, input.witness, input.term);
+      case 'rolled-back':
+        handleRollback(core, input.reporter, input.term);
         return;
       case 'suspend':
         suspend(core, input.reason);
@@ -324,12 +333,12 @@ export class Engine {
         return;
       case 'recovered':
         core.reluctant = core.options.reluctant ?? false;
-        core.unfit = false;
+        core.declinesLeadership = false;
         return;
       case 'change':
         core.effects.push({
           type: 'change-answer',
-          answer: change(core, input.changes, input.force, input.asOf),
+          answer: beginChange(core, input.changes, input.force, input.asOf),
         });
         return;
       case 'transfer':
@@ -340,7 +349,7 @@ export class Engine {
     }
   }
 
-  #answer(refusal: string | null): void {
+  #answerSession(refusal: string | null): void {
     this.#core.effects.push({ type: 'session-answer', refusal });
   }
 
@@ -374,7 +383,7 @@ export class Engine {
     broadcastAppends(core);
   }
 
-  #durable(): void {
+  #onWriteDurable(): void {
     const core = this.#core;
     countOwnVote(core);
     if (core.role === 'leader') advanceCommit(core);
@@ -382,20 +391,21 @@ export class Engine {
     if (core.role === 'leader') checkDisk(core);
   }
 
-  #diskFull(seq: number, shape: LogShape): void {
+  #diskFull(seq: number, shape: LogMetadata): void {
     const core = this.#core;
     const led = core.role === 'leader';
-    if (!voidWrites(core, seq, shape)) return;
+    if (!discardPendingWrites(core, seq, shape)) return;
     if (led || core.role !== 'follower') handOver(core, 'the disk is full');
   }
 
   /** Emits an effect when the newest configuration changes, and another when it is committed. */
-  #showConfiguration(): void {
+  #emitConfiguration(): void {
     const core = this.#core;
     const { configuration, configurationIndex: index } = core.log;
     const committed = index <= core.commit;
-    if (core.shown.index === index && core.shown.committed === committed) return;
-    core.shown = { index, committed };
+    if (core.emittedConfiguration.index === index && core.emittedConfiguration.committed === committed)
+      return;
+    core.emittedConfiguration = { index, committed };
     core.effects.push({ type: 'configuration', configuration, index, committed });
   }
 
@@ -407,7 +417,7 @@ export class Engine {
     else broadcastCommit(core);
   }
 
-  #deadlines(): void {
+  #handleDeadlines(): void {
     const core = this.#core;
     const { now, options } = core;
     if (core.role !== 'leader') {
@@ -425,7 +435,7 @@ export class Engine {
       checkEventLoop(core, now - core.heartbeatAt);
       expireTransfer(core);
       const { round } = core;
-      beatOrRest(core);
+      heartbeatOrQuiesce(core);
       if (core.round > round) timeRound(core);
       notifyRemoved(core);
     } else {

@@ -14,20 +14,20 @@ import { leaderIsAlive } from './reads/lease.ts';
 import { handleReadIndex, handleReadIndexReply } from './reads/reads.ts';
 import { handleAppend, handleCatchUp, handleHeartbeat } from './replication/follower.ts';
 import { handleAppendReply, handleHeartbeatReply, serveReader } from './replication/replication.ts';
-import { type Core, isImplausibleTerm, note, send } from './state/core.ts';
+import { type Core, emitLogLine, isImplausibleTerm, send } from './state/core.ts';
 
 /** Checks a message's term (Raft §5.1), and then handles, rejects or ignores the message. */
 export function receive(core: Core, from: MemberKey, message: Message): void {
   if (from === core.options.self) return;
   if (isImplausibleTerm(core, message.term)) {
-    note(
+    emitLogLine(
       core,
       'warn',
       `rejected a ${message.type} from ${from}: its term ${message.term} is implausibly far from ours, ${core.term}`,
     );
     return;
   }
-  if (message.term > core.term && !adopts(core, from, message)) return;
+  if (message.term > core.term && !adoptHigherTerm(core, from, message)) return;
   if (message.term < core.term) {
     answerStale(core, from, message);
     return;
@@ -36,7 +36,7 @@ export function receive(core: Core, from: MemberKey, message: Message): void {
 }
 
 /** Handles the higher term of a message. Returns false if the message must be ignored. */
-function adopts(core: Core, from: MemberKey, message: Message): boolean {
+function adoptHigherTerm(core: Core, from: MemberKey, message: Message): boolean {
   if (message.type === 'pre-vote') return true;
   if (message.type === 'pre-vote-reply' && message.granted) return true;
   // Thesis §4.2.3: a node with a live leader does not let a disruptive candidate raise its term.

@@ -18,7 +18,7 @@ import type { Message } from './messages.ts';
  * The metadata that a store can provide about a log without reading entries. The first configuration is the one that is active at the
  * log's base.
  */
-export type LogShape = LogExtent<ConfigurationAt>;
+export type LogMetadata = LogExtent<ConfigurationAt>;
 
 /** An input to the engine. The engine's behaviour depends only on its options and the sequence of inputs. */
 export type Input =
@@ -41,14 +41,19 @@ export type Input =
   /** The write `seq` and all earlier writes are on disk. */
   | { readonly type: 'persisted'; readonly seq: number }
   /** The write `seq` and all later writes failed because the disk is full. `shape` describes the remaining log. */
-  | { readonly type: 'disk-full'; readonly seq: number; readonly shape: LogShape }
+  | { readonly type: 'disk-full'; readonly seq: number; readonly shape: LogMetadata }
   | { readonly type: 'space-back' }
-  /** `pulses` is true if the peer connection's keepalives can replace heartbeats while the group is idle. */
-  | { readonly type: 'bonded'; readonly peer: MemberKey; readonly boot: string; readonly pulses?: boolean }
+  /** `hasKeepalives` is true if the peer connection's keepalives can replace heartbeats while the group is idle. */
+  | {
+      readonly type: 'bonded';
+      readonly peer: MemberKey;
+      readonly boot: string;
+      readonly hasKeepalives?: boolean;
+    }
   /** `departed` is true if the peer announced a clean stop. */
   | { readonly type: 'unbonded'; readonly peer: MemberKey; readonly departed?: boolean }
   /** A keepalive arrived at time `at`, from our leader or from a quiescent follower. */
-  | { readonly type: 'pulse'; readonly peer: MemberKey; readonly at: number }
+  | { readonly type: 'keepalive'; readonly peer: MemberKey; readonly at: number }
   /** A peer rejected our keepalive: the peer is not quiescent under this leader. */
   | { readonly type: 'objected'; readonly peer: MemberKey }
   /** More bytes have arrived of a slow message from this peer, which holds up the peer's heartbeats or replies. */
@@ -95,10 +100,10 @@ export type Input =
   /** This node must step down. With `lasting`, as after a state machine failure, the node also becomes reluctant to campaign. */
   | { readonly type: 'step-down'; readonly reason: string; readonly lasting: boolean }
   /**
-   * This node's data directory was rolled back. `witness` is the peer that reported it, or null if that peer is not in this group. `term`
+   * This node's data directory was rolled back. `reporter` is the peer that reported it, or null if that peer is not in this group. `term`
    * is the peer's term in this group, or 0.
    */
-  | { readonly type: 'distrust'; readonly witness: MemberKey | null; readonly term: Term }
+  | { readonly type: 'rolled-back'; readonly reporter: MemberKey | null; readonly term: Term }
   /** This node or a connected peer has stalled, or its stall has ended. */
   | { readonly type: 'stall'; readonly member: MemberKey; readonly stalled: boolean }
   /** The cause of a `lasting` step-down has ended. */
@@ -192,9 +197,9 @@ export type Effect =
       readonly leader: MemberKey | null;
     }
   /** Leader only: replace heartbeats to this follower with keepalives for the next `forMs` milliseconds. */
-  | { readonly type: 'beat'; readonly to: MemberKey; readonly forMs: number }
+  | { readonly type: 'send-keepalives'; readonly to: MemberKey; readonly forMs: number }
   /** Follower only: accept this leader's keepalives as heartbeats until the role, the term or the leader changes. */
-  | { readonly type: 'rest'; readonly under: MemberKey }
+  | { readonly type: 'quiesce'; readonly under: MemberKey }
   /** This node is no longer in doubt: it has recovered every entry that it may have lost. */
   | { readonly type: 'sure' }
   /** A message for the operator. */

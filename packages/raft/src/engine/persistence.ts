@@ -1,8 +1,8 @@
 import { type Cursor, type Entry, type Index, invariant, SmaltiError } from '@smalti/core';
-import type { LogShape } from './io.ts';
+import type { LogMetadata } from './io.ts';
 import { type ConfigurationAt, EngineLog } from './log/log.ts';
 import { raiseCommit } from './replication/commit.ts';
-import { type Core, note } from './state/core.ts';
+import { type Core, emitLogLine } from './state/core.ts';
 import { endSession } from './sync-session/session-state.ts';
 import { groupTime, noteTime } from './time/group-time.ts';
 import { noteLastStamp, tickForTimeJump } from './time/time-jumps.ts';
@@ -11,7 +11,7 @@ import { noteLastStamp, tickForTimeJump } from './time/time-jumps.ts';
  * The maximum number of messages that wait for the term and vote to reach the disk. A leader's messages never wait, so no waiting
  * message carries entries.
  */
-const MAX_WAITING = 1024;
+const MAX_OUTBOX_MESSAGES = 1024;
 
 /** Appends entries to the log. They are written together at the end of this step. */
 export function stageEntries(core: Core, entries: readonly Entry[]): void {
@@ -19,7 +19,7 @@ export function stageEntries(core: Core, entries: readonly Entry[]): void {
   core.log.append(entries);
   core.log.pack(core.commit);
   // An append message that was cached earlier in this step lacks these entries. Reusing that append would loop forever without progress.
-  core.memo = null;
+  core.cachedAppend = null;
   for (const entry of entries) core.disk.staged.entries.push(entry);
   const last = entries.at(-1);
   if (last === undefined) return;
@@ -49,7 +49,8 @@ export function stageTruncation(core: Core, from: Index): void {
   core.log.truncateFrom(from);
   core.disk.staged.truncateFrom = from;
   const kept = (from - 1) as Index;
-  for (const write of core.disk.pending) if (write.vouches > kept) write.vouches = kept;
+  for (const write of core.disk.pending)
+    if (write.provesDurableThrough > kept) write.provesDurableThrough = kept;
   if (core.disk.durable > kept) core.disk.durable = kept;
   if (core.verified > kept) core.verified = kept;
 }
@@ -71,14 +72,21 @@ export function stageReset(
   const { disk } = core;
   invariant(disk.staged.truncateFrom === null && disk.staged.entries.length === 0, 'a reset is a step');
   if (!core.log.resetTo(base, inForce)) {
-    for (const write of disk.pending) if (write.vouches > held) write.vouches = held;
+    for (const write of disk.pending)
+      if (write.provesDurableThrough > held) write.provesDurableThrough = held;
     if (disk.durable > held) disk.durable = held;
   }
   if (base.index > core.verified) core.verified = base.index;
   disk.seq += 1;
   if (disk.hardDirty) disk.hardSeq = disk.seq;
   const { index } = base;
-  disk.pending.push({ seq: disk.seq, last: index, vouches: index, at: core.now, installs: index });
+  disk.pending.push({
+    seq: disk.seq,
+    last: index,
+    provesDurableThrough: index,
+    at: core.now,
+    installs: index,
+  });
   const commit = Math.max(core.commit, index) as Index;
   core.effects.push({
     type: 'reset',
@@ -103,7 +111,7 @@ export function flushWrites(core: Core): void {
   disk.seq += 1;
   if (disk.hardDirty) disk.hardSeq = disk.seq;
   const last = entries.at(-1)?.index ?? (0 as Index);
-  disk.pending.push({ seq: disk.seq, last, vouches: last, at: core.now, installs: 0 as Index });
+  disk.pending.push({ seq: disk.seq, last, provesDurableThrough: last, at: core.now, installs: 0 as Index });
   core.effects.push({
     type: 'persist',
     seq: disk.seq,
@@ -127,17 +135,18 @@ export function flushOutbox(core: Core): void {
     return;
   }
   let gone = 0;
-  for (const letter of outbox) {
-    if (letter.needs < 0) letter.needs = disk.hardSeq;
-    if (letter.needs > disk.durableSeq) break;
-    core.effects.push({ type: 'send', to: letter.to, message: letter.message });
+  for (const queued of outbox) {
+    if (queued.needs < 0) queued.needs = disk.hardSeq;
+    if (queued.needs > disk.durableSeq) break;
+    core.effects.push({ type: 'send', to: queued.to, message: queued.message });
     gone += 1;
   }
   if (gone === outbox.length) core.outbox = [];
   else outbox.splice(0, gone);
   // A disk may hang for hours while heartbeat replies pile up. Dropping them is safe, because the network could lose them too.
-  if (core.outbox.length > MAX_WAITING) core.outbox.splice(0, core.outbox.length - MAX_WAITING);
-  for (const letter of core.outbox) if (letter.needs < 0) letter.needs = disk.hardSeq;
+  if (core.outbox.length > MAX_OUTBOX_MESSAGES)
+    core.outbox.splice(0, core.outbox.length - MAX_OUTBOX_MESSAGES);
+  for (const queued of core.outbox) if (queued.needs < 0) queued.needs = disk.hardSeq;
 }
 
 /** Records that write `seq` and all earlier ones are on disk. Returns false for a duplicate or voided completion. */
@@ -149,7 +158,7 @@ export function completeWrite(core: Core, seq: number): boolean {
     const write = disk.pending.shift();
     invariant(write !== undefined, `write ${seq} is in flight`);
     disk.durableSeq = write.seq;
-    const vouched = Math.min(write.last, write.vouches) as Index;
+    const vouched = Math.min(write.last, write.provesDurableThrough) as Index;
     if (vouched > disk.durable) disk.durable = vouched;
     if (write.last > 0) disk.full = false;
     raiseCommit(core, write.installs);
@@ -162,7 +171,7 @@ export function completeWrite(core: Core, seq: number): boolean {
  * Discards all pending writes after the disk became full. None was acknowledged, so this is equivalent to a crash. The term and vote stay
  * in memory, and are written before any message is sent.
  */
-export function voidWrites(core: Core, seq: number, shape: LogShape): boolean {
+export function discardPendingWrites(core: Core, seq: number, shape: LogMetadata): boolean {
   const { disk } = core;
   if (seq <= disk.void) return false;
   invariant(disk.pending[0]?.seq === seq, `write ${seq} fails in order`);
@@ -182,7 +191,7 @@ export function voidWrites(core: Core, seq: number, shape: LogShape): boolean {
   core.acked = core.commit;
   core.ackOwed = false;
   if (!disk.full)
-    note(
+    emitLogLine(
       core,
       'warn',
       'the disk is full: this node cannot lead or accept entries until space is free; check free bytes, inodes and quotas',

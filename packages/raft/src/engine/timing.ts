@@ -89,18 +89,18 @@ export function quiescenceCheckMs({ heartbeatMs, electionMinMs }: ElectionTiming
   return Math.max(heartbeatMs, electionMinMs / (4 / 3));
 }
 
-/** Returns the time between the pulses (keepalives) of a quiescent group. Several may be lost without causing an election. */
-export function pulseIntervalMs({ heartbeatMs, electionMinMs }: ElectionTiming): number {
+/** Returns the time between the keepalives of a quiescent group. Several may be lost without causing an election. */
+export function keepaliveIntervalMs({ heartbeatMs, electionMinMs }: ElectionTiming): number {
   return Math.max(heartbeatMs, electionMinMs / 6);
 }
 
-/** Returns how long pulses continue after the leader has checked a quiescent group. That is longer than the time between checks. */
-export function pulseDurationMs({ electionMinMs }: ElectionTiming): number {
+/** Returns how long keepalives continue after the leader has checked a quiescent group. That is longer than the time between checks. */
+export function keepaliveDurationMs({ electionMinMs }: ElectionTiming): number {
   return electionMinMs * (9 / 10);
 }
 
-/** Returns how long pulses may go unconfirmed before the leader falls back to heartbeats. */
-export function pulseTimeoutMs({ electionMinMs }: ElectionTiming): number {
+/** Returns how long keepalives may go unconfirmed before the leader falls back to heartbeats. */
+export function keepaliveTimeoutMs({ electionMinMs }: ElectionTiming): number {
   return electionMinMs / 2;
 }
 

@@ -1,12 +1,12 @@
 import type { Anchor, Configuration, Cursor, Index, MemberKey, PeerId, Term } from '@smalti/core';
 import { nodesAskedForVotes } from './elections/doubt.ts';
-import { slownessOf } from './elections/slow-leader.ts';
+import { describeSlowness } from './elections/slow-leader.ts';
 import { isResponsive } from './elections/transfer.ts';
 import type { EngineRole } from './io.ts';
 import { isJoint } from './membership/membership.ts';
 import type { Progress } from './replication/progress.ts';
 import { type Core, isRemoved } from './state/core.ts';
-import type { Fresh } from './state/substates.ts';
+import type { StalenessBound } from './state/substates.ts';
 import { mustInstall } from './sync-session/session-state.ts';
 
 /** A read-only view of an engine. */
@@ -20,7 +20,7 @@ export interface EngineView {
   readonly doubt: boolean;
   /** While this node is in doubt (may have lost acknowledged entries): the members that must all vote before this node's own vote counts. */
   readonly neededInDoubt: readonly MemberKey[];
-  readonly full: boolean;
+  readonly isDiskFull: boolean;
   /** Why this node was recently found to be a slow leader, and what it did about that; or null. */
   readonly slowness: string | null;
   readonly configuration: Configuration;
@@ -35,19 +35,19 @@ export interface EngineView {
   /** Follower only: our log is known to match the leader's up to here. */
   readonly verified: Index;
   /** Follower only: the highest commit index that the leader announced. */
-  readonly announced: Index;
+  readonly leaderCommit: Index;
   /** Follower only: the open sync session. */
   readonly session: SessionView | null;
   /** The newest known bound on staleness, or null. */
-  readonly fresh: Fresh | null;
+  readonly stalenessBound: StalenessBound | null;
   /** Leader only: returns a follower's match index. */
   matchOf(key: MemberKey): Index | null;
   /** Leader only: returns a follower's replication state, or null if it is not tracked. */
   peerOf(key: MemberKey): PeerView | null;
   /** Returns true if a committed configuration includes the member, or once did. */
-  everNamed(key: MemberKey): boolean;
+  wasEverMember(key: MemberKey): boolean;
   /** Returns the ids of the members of all committed configurations that the log still has. */
-  everNamedIds(): readonly PeerId[];
+  allTimeMemberIds(): readonly PeerId[];
   /** Follower only: when the leader was last heard, on the engine's monotonic clock; or null. */
   readonly leaderContactAt: number | null;
 }
@@ -78,14 +78,14 @@ export interface SessionView {
   /** The newest checkpoint announced in this session, or null. */
   readonly anchor: Anchor | null;
   /** False if no entries are missing. The session then only repairs the state, and replication continues. */
-  readonly lacks: boolean;
+  readonly lacksEntries: boolean;
   /** True if the session can finish only by installing a checkpoint. */
   readonly mustInstall: boolean;
   /** The buffered bytes from the leader, including memory overhead. */
   readonly keptBytes: number;
 }
 
-export function viewOf(core: Core): EngineView {
+export function createEngineView(core: Core): EngineView {
   return {
     role: core.role,
     term: core.term,
@@ -95,17 +95,17 @@ export function viewOf(core: Core): EngineView {
     durable: core.disk.durable,
     doubt: core.doubt,
     neededInDoubt: core.doubt ? nodesAskedForVotes(core) : [],
-    full: core.disk.full,
-    slowness: slownessOf(core),
+    isDiskFull: core.disk.full,
+    slowness: describeSlowness(core),
     configuration: core.log.configuration,
     configurationIndex: core.log.configurationIndex,
     changing: core.log.configurationIndex > core.commit || isJoint(core.log.configuration),
     transferTo: core.transfer?.to ?? null,
     removed: isRemoved(core),
     verified: core.verified,
-    announced: core.announced,
-    session: sessionViewOf(core),
-    fresh: core.freshness.newest,
+    leaderCommit: core.leaderCommit,
+    session: createSessionView(core),
+    stalenessBound: core.freshness.newest,
     matchOf: (key) => core.peers.get(key)?.match ?? null,
     peerOf: (key) => {
       const progress = core.peers.get(key);
@@ -120,25 +120,25 @@ export function viewOf(core: Core): EngineView {
         stalled: core.stalled.has(key),
       };
     },
-    everNamed: (key) => core.log.everNamed(key, core.commit),
-    everNamedIds: () => core.log.everNamedIds(core.commit),
+    wasEverMember: (key) => core.log.wasEverMember(key, core.commit),
+    allTimeMemberIds: () => core.log.allTimeMemberIds(core.commit),
     leaderContactAt: core.leader === null || core.role === 'leader' ? null : core.leaderContactAt,
   };
 }
 
-export function sessionViewOf(core: Core): SessionView | null {
+export function createSessionView(core: Core): SessionView | null {
   const { session } = core;
   if (session === null) return null;
   const { epoch, position, table } = session;
   const common = {
     epoch,
     position,
-    lacks: session.lacks,
+    lacksEntries: session.lacksEntries,
     anchor: session.anchors.at(-1) ?? null,
     mustInstall: mustInstall(session),
-    keptBytes: session.kept?.bytes ?? 0,
+    keptBytes: session.buffered?.bytes ?? 0,
   };
-  if (session.lacks) {
+  if (session.lacksEntries) {
     const { ceiling, end } = session;
     const termAt = (index: Index): Term | undefined => (index > ceiling ? undefined : table.termAt(index));
     return { ...common, ceiling, end, termAt };

@@ -12,8 +12,8 @@ import {
 import type { DivergedStateSaver } from '../api/checkpoints.ts';
 import type { JoinOptions } from '../api/group.ts';
 import type { MembershipPolicy } from '../api/membership-policy.ts';
-import { checkedPreparer, type ReportMistake } from '../calls/checked-preparer.ts';
-import { reasonOf } from '../catch-up/errors.ts';
+import { checkedPreparer, type LogPluginError } from '../calls/checked-preparer.ts';
+import { errorMessage } from '../catch-up/errors.ts';
 import type { RuntimeOptions } from '../context/runtime-options.ts';
 import type { MemberChange } from '../engine/membership/membership.ts';
 
@@ -27,10 +27,10 @@ export function checkedHooks<Command, Query, Result>(
   const { preparer, policy, checkJoiner, ordered, bootstrapWarning, checkpoints } = join;
   const reported = new Set<string>();
   // Hooks are called for every command or several times a second, so only the first mistake of each method is logged.
-  const report: ReportMistake = (method, error) => {
+  const report: LogPluginError = (method, error) => {
     if (reported.has(method)) return;
     reported.add(method);
-    const reason = reasonOf(error);
+    const reason = errorMessage(error);
     const text = reason.startsWith(method) ? reason : `${method} failed: ${reason}`;
     logger.error(text, { code: 'PLUGIN_MISMATCH', method });
   };
@@ -54,7 +54,7 @@ function checkSaver(saver: DivergedStateSaver): void {
     throw wrongResult('saver.alarm', alarm, 'a string or null');
 }
 
-function checkedPolicy(policy: MembershipPolicy, report: ReportMistake): MembershipPolicy {
+function checkedPolicy(policy: MembershipPolicy, report: LogPluginError): MembershipPolicy {
   const method = 'policy.decide';
   if (typeof policy.decide !== 'function') throw missingMethod(method);
   return {

@@ -1,14 +1,14 @@
 import type { ClockStatus } from '../api/status.ts';
 
 /** A difference this large between the wall clock and group time cannot come from latency or drift, so a clock is or was wrong. */
-const FAR_MS = 10_000;
+const CLOCK_SKEW_THRESHOLD_MS = 10_000;
 /** The interval between checks, in milliseconds. */
 const CHECK_INTERVAL_MS = 1_000;
 
 /** Logs once when this node's wall clock moves far from the group's calendar time, and once when they agree again. */
 export class ClockWatch {
   readonly #note: (level: 'info' | 'warn', text: string) => void;
-  #far = false;
+  #isSkewed = false;
   #leadMs = 0;
   #nextAt = Number.NEGATIVE_INFINITY;
 
@@ -22,22 +22,22 @@ export class ClockWatch {
     this.#nextAt = now + CHECK_INTERVAL_MS;
     const { aheadMs, leadMs = 0 } = clock();
     if (aheadMs === null) return;
-    if (leadMs - this.#leadMs >= FAR_MS) this.#note('info', leadText(leadMs));
+    if (leadMs - this.#leadMs >= CLOCK_SKEW_THRESHOLD_MS) this.#note('info', describeCalendarLead(leadMs));
     this.#leadMs = leadMs;
-    const far = Math.abs(aheadMs) >= FAR_MS;
-    if (far === this.#far) return;
-    this.#far = far;
-    if (far) this.#note('warn', farText(aheadMs));
+    const far = Math.abs(aheadMs) >= CLOCK_SKEW_THRESHOLD_MS;
+    if (far === this.#isSkewed) return;
+    this.#isSkewed = far;
+    if (far) this.#note('warn', describeSkew(aheadMs));
     else this.#note('info', "this node's clock agrees with the group's calendar time again");
   }
 }
 
-function leadText(leadMs: number): string {
+function describeCalendarLead(leadMs: number): string {
   const seconds = Math.round(leadMs / 1_000);
   return `the voters' clocks were set back, so group time is ${seconds} s ahead of them: dates and schedules follow the clocks`;
 }
 
-function farText(aheadMs: number): string {
+function describeSkew(aheadMs: number): string {
   const seconds = Math.round(Math.abs(aheadMs) / 1_000);
   return aheadMs > 0
     ? `this node's clock is ${seconds} s ahead of the group's calendar time, which a majority agrees on: correct the clock`

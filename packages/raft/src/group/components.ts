@@ -1,6 +1,6 @@
 import type { Cursor, Index, MemberKey, SmaltiError, TransportGroup } from '@smalti/core';
 import type { CheckpointReport } from '@smalti/wire';
-import type { Distrust } from '../api/errors.ts';
+import type { QuarantineReason } from '../api/errors.ts';
 import type { Retry } from '../async/retry.ts';
 import type { GenesisEntry } from '../bootstrap/bootstrap.ts';
 import type { OwnCluster } from '../bootstrap/own-cluster.ts';
@@ -29,20 +29,20 @@ import type { Membership } from '../members/membership.ts';
 import type { Presences } from '../members/presences.ts';
 import type { Bonds } from '../peers/bonds.ts';
 import type { PeerWire } from '../peers/peer-wire.ts';
-import type { GroupMarks } from '../rollback/generation-exchange.ts';
-import type { DirectoryMarks } from '../rollback/rollback-detector.ts';
+import type { GenerationExchange } from '../rollback/generation-exchange.ts';
+import type { RollbackDetector } from '../rollback/rollback-detector.ts';
 import type { GroupEvents } from '../status/events.ts';
 import type { Health } from '../status/health.ts';
 import type { NodeState } from '../status/node-state.ts';
-import type { Age } from '../status/staleness.ts';
+import type { Staleness } from '../status/staleness.ts';
 import type { StallDetector } from '../status/stall-detector.ts';
 import type { MemberTopics } from '../topics/member-topics.ts';
-import type { Greetings } from './hello-exchange.ts';
+import type { HelloExchange } from './hello-exchange.ts';
 import type { ReplicaWork } from './replica-work.ts';
 
 /** The options of a group, with the rollback detector that all groups of a node share. */
 export interface GroupOptions extends RuntimeOptions {
-  readonly rollbackDetector: DirectoryMarks;
+  readonly rollbackDetector: RollbackDetector;
 }
 
 /**
@@ -58,8 +58,8 @@ export interface GroupComponents extends GroupContext {
   readonly wire: PeerWire;
   readonly syncChannels: SyncChannels;
   readonly transportGroup: TransportGroup | null;
-  readonly greetings: Greetings;
-  readonly marks: GroupMarks;
+  readonly hellos: HelloExchange;
+  readonly generations: GenerationExchange;
   readonly memory: MemberMemory;
   readonly questions: MemberQuestions;
   readonly topics: MemberTopics;
@@ -74,8 +74,8 @@ export interface GroupComponents extends GroupContext {
   readonly reads: Reads;
   readonly retry: Retry;
   readonly watches: Watches;
-  readonly age: Age;
-  readonly endings: GroupEndings;
+  readonly staleness: Staleness;
+  readonly shutdown: GroupShutdown;
   /** This field and `sync` are null while this node is uninitialized. */
   readonly replica: ReplicaComponents | null;
   /** The host of the sync strategies. */
@@ -86,7 +86,7 @@ export interface GroupComponents extends GroupContext {
   leaderLost(): void;
   readonly slowCommands: Pick<SlowCommands, 'holdsLog' | 'close'> | null;
   /** Retries the forwarded commands and reads that were held back. */
-  release(): void;
+  retryHeldCalls(): void;
 }
 
 /** The components that exist once this node belongs to a cluster. */
@@ -99,14 +99,14 @@ export interface ReplicaComponents {
   readonly installer: Installer | null;
   readonly skips: CommandSkipper;
   readonly work: ReplicaWork;
-  readonly detector: StallDetector;
+  readonly stallDetector: StallDetector;
   readonly stalls: MemberStalls;
   /** Leader only: returns the members that keep a newer machine version from becoming active. */
   versionBlockers(): readonly MemberKey[];
   bonded(peer: MemberKey): void;
   unbonded(peer: MemberKey): void;
   /** Receives a peer's report on its checkpoints and state machine. */
-  reported(from: MemberKey, report: CheckpointReport): void;
+  receiveReport(from: MemberKey, report: CheckpointReport): void;
   /**
    * @param bonded returns whether the connection that carried the message still exists. If it does not, a read that waits for a tick
    * entry is dropped.
@@ -116,13 +116,13 @@ export interface ReplicaComponents {
 }
 
 /** The ways in which a group, or only its state machine, stops on this node. */
-export interface GroupEndings {
+export interface GroupShutdown {
   /** True once this node knows that it has been removed. */
   readonly isRemoved: boolean;
   /** Ends the group because this node was removed. The log is kept for inspection. */
   leave(at: Index): void;
   /** Stops applying. This node keeps replicating and voting, but steps down, because another node may be able to apply. */
   machineFailed(cause: unknown, at: Cursor): void;
-  /** Quarantines the state, or ends the quarantine if `distrust` is null. This node keeps replicating and voting. */
-  quarantine(distrust: Distrust | null): void;
+  /** Quarantines the state, or ends the quarantine if `quarantineReason` is null. This node keeps replicating and voting. */
+  quarantine(quarantineReason: QuarantineReason | null): void;
 }

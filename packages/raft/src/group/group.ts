@@ -16,7 +16,7 @@ import {
   toIndex,
 } from '@smalti/core';
 import type { Checkpoints, TakenCheckpoint } from '../api/checkpoints.ts';
-import { because, callError, indexPassed } from '../api/errors.ts';
+import { callError, errorWithCause, indexPassed } from '../api/errors.ts';
 import type { EventOptions, GroupEvent } from '../api/events.ts';
 import type { CommandOutcome, Group, GroupHandle, SessionOptions } from '../api/group.ts';
 import type { Members } from '../api/members.ts';
@@ -26,18 +26,18 @@ import type { GroupQuestions } from '../api/questions.ts';
 import type { SkipOptions, SkippedCommand } from '../api/skips.ts';
 import type { GroupStatus } from '../api/status.ts';
 import type { GroupTopics } from '../api/topics.ts';
-import { atOnce, checkCallOptions, checkSignal, waitFor } from '../api/wait-for.ts';
+import { checkCallOptions, checkSignal, resolveImmediately, waitFor } from '../api/wait-for.ts';
 import type { When } from '../api/when.ts';
-import { settled } from '../async/await-callback.ts';
+import { awaitCallback } from '../async/await-callback.ts';
 import { Handle } from '../calls/handle.ts';
 import { checkedId, type RequestKind, type Settle } from '../calls/request.ts';
 import { eventStream } from '../status/events.ts';
 import { GroupWhen } from '../status/when.ts';
 import type { GroupRuntime } from './runtime.ts';
-import { statusOf } from './status.ts';
+import { collectStatus } from './status.ts';
 
 /** The error codes that mean that a command's outcome is known, although it has no result. */
-const KNOWN: ReadonlySet<ErrorCode> = new Set(['REJECTED', 'COMMAND_SKIPPED', 'REPLY_GONE']);
+const KNOWN_OUTCOME_CODES: ReadonlySet<ErrorCode> = new Set(['REJECTED', 'COMMAND_SKIPPED', 'REPLY_GONE']);
 
 /** The public API of a group. */
 export class GroupFacade<Command, Query, Result>
@@ -49,18 +49,18 @@ export class GroupFacade<Command, Query, Result>
   readonly log: CommittedLog;
   readonly #runtime: GroupRuntime;
   readonly #clock: Clock;
-  readonly #closed: (closing: Promise<void>) => void;
+  readonly #onClosing: (closing: Promise<void>) => void;
 
   constructor(runtime: GroupRuntime, clock: Clock, onClosed: (closing: Promise<void>) => void) {
     super(runtime);
     this.#runtime = runtime;
     this.#clock = clock;
-    this.#closed = onClosed;
+    this.#onClosing = onClosed;
     this.checkpoints = {
       list: () => runtime.replica?.checkpoints?.status().kept ?? [],
       take: (signal) => this.#takeCheckpoint(signal),
     };
-    this.log = committedLogOf(runtime);
+    this.log = createCommittedLog(runtime);
     this.when = new GroupWhen(runtime.events, runtime, clock);
   }
 
@@ -93,7 +93,7 @@ export class GroupFacade<Command, Query, Result>
   }
 
   status(): GroupStatus {
-    return statusOf(this.#runtime);
+    return collectStatus(this.#runtime);
   }
 
   get time(): number | null {
@@ -107,9 +107,9 @@ export class GroupFacade<Command, Query, Result>
   outcome(id: CommandId, options: CallOptions = {}): Promise<CommandOutcome<Result>> {
     return new Promise((resolve, reject) => {
       const kind: RequestKind = { type: 'fill', id: checkedId(id), opening: null };
-      this.#fill(kind, options, (error, settlement) => {
-        const known = error === null || KNOWN.has(error.code);
-        if (known) this.#runtime.commands.asked(id);
+      this.#consumeSequence(kind, options, (error, settlement) => {
+        const known = error === null || KNOWN_OUTCOME_CODES.has(error.code);
+        if (known) this.#runtime.commands.releaseResult(id);
         if (error !== null) return reject(error);
         if (settlement === null) return resolve({ applied: false });
         const { results, last, term } = settlement;
@@ -121,9 +121,9 @@ export class GroupFacade<Command, Query, Result>
   openSession(options: SessionOptions = {}): Promise<ClientSessionId> {
     return new Promise((resolve, reject) => {
       checkCallOptions(options, 'unknown');
-      const session = toClientSessionId(options.id ?? sessionIdOf(this.#runtime.commands.drawKey()));
+      const session = toClientSessionId(options.id ?? sessionIdOf(this.#runtime.commands.randomSessionKey()));
       const opening = this.#runtime.applied().index;
-      this.#fill({ type: 'fill', id: { session, sequence: 0 }, opening }, options, (error) =>
+      this.#consumeSequence({ type: 'fill', id: { session, sequence: 0 }, opening }, options, (error) =>
         error === null ? resolve(session) : reject(error),
       );
     });
@@ -131,7 +131,7 @@ export class GroupFacade<Command, Query, Result>
 
   closeSession(session: ClientSessionId): void {
     const { health, commands } = this.#runtime;
-    if (health.takesCalls) commands.closeSession(sessionKeyOf(toClientSessionId(session)));
+    if (health.acceptsCalls) commands.closeSession(sessionKeyOf(toClientSessionId(session)));
   }
 
   async #takeCheckpoint(signal: AbortSignal | undefined): Promise<TakenCheckpoint> {
@@ -153,7 +153,7 @@ export class GroupFacade<Command, Query, Result>
     return { marker: at, root };
   }
 
-  #fill(kind: RequestKind, options: CallOptions, settle: Settle): void {
+  #consumeSequence(kind: RequestKind, options: CallOptions, settle: Settle): void {
     const runtime = this.#runtime;
     const refusal = runtime.health.refusal('unknown');
     if (refusal !== null) throw refusal;
@@ -173,9 +173,9 @@ export class GroupFacade<Command, Query, Result>
       return Promise.resolve().then(() => this.at(index, read, options));
     const late = (): SmaltiError => {
       const text = `timed out after ${options.timeoutMs} ms waiting for index ${index} to be applied; the applied index is ${runtime.applied().index}`;
-      return because('TIMEOUT', text, 'none', runtime.offlineReason());
+      return errorWithCause('TIMEOUT', text, 'none', runtime.offlineReason());
     };
-    return waitFor<T>(this.#clock, options, { outcome: 'none', late }, (resolve, reject) => {
+    return waitFor<T>(this.#clock, options, { outcome: 'none', timeoutError: late }, (resolve, reject) => {
       const wanted = toIndex(index);
       const refusal = runtime.health.refusal('none');
       if (refusal !== null) throw refusal;
@@ -191,7 +191,7 @@ export class GroupFacade<Command, Query, Result>
         }
       };
       if (now.index > wanted) throw indexPassed(wanted, now);
-      if (now.index === wanted) return atOnce(resolve, readAt(now));
+      if (now.index === wanted) return resolveImmediately(resolve, readAt(now));
       const unwatch = runtime.watches.add(wanted, {
         reached: (at) => {
           try {
@@ -214,7 +214,7 @@ export class GroupFacade<Command, Query, Result>
 
   override async close(): Promise<void> {
     const closing = this.#runtime.close();
-    this.#closed(closing);
+    this.#onClosing(closing);
     await closing;
   }
 
@@ -223,7 +223,7 @@ export class GroupFacade<Command, Query, Result>
   }
 }
 
-function committedLogOf(runtime: GroupRuntime): CommittedLog {
+function createCommittedLog(runtime: GroupRuntime): CommittedLog {
   const { log } = runtime.options;
   return {
     get base() {
@@ -235,7 +235,7 @@ function committedLogOf(runtime: GroupRuntime): CommittedLog {
     async read(first, maxBytes) {
       const { commit } = runtime.consensus;
       if (first <= log.base.index || first > commit) return [];
-      const entries = await settled<readonly Entry[]>((done) =>
+      const entries = await awaitCallback<readonly Entry[]>((done) =>
         log.read(toIndex(first), commit, maxBytes, done),
       );
       // A compaction can overtake the read.

@@ -1,20 +1,20 @@
 import type { Bond } from '@smalti/core';
 import type { Greeting } from '@smalti/wire';
 import type { PeerWire } from '../peers/peer-wire.ts';
-import type { GroupMarks } from '../rollback/generation-exchange.ts';
+import type { GenerationExchange } from '../rollback/generation-exchange.ts';
 
-/** The first group protocol version that has greetings (hello messages). */
-const GREETING_SINCE = 2;
+/** The first group protocol version that has hello messages. */
+const MIN_HELLO_PROTOCOL = 2;
 
 /**
- * Exchanges the greeting (hello message) with which both sides open every peer connection. Until a peer's greeting arrives, nothing else
+ * Exchanges the hello message with which both sides open every peer connection. Until a peer's hello message arrives, nothing else
  * is sent to that peer or accepted from it.
  */
-export class Greetings {
+export class HelloExchange {
   readonly #wire: Pick<PeerWire, 'sendControl'>;
-  readonly #own: () => Pick<Greeting, 'founders' | 'ephemeral'>;
-  readonly #marks: Pick<GroupMarks, 'greeting'>;
-  readonly #machine: string;
+  readonly #ownFields: () => Pick<Greeting, 'founders' | 'ephemeral'>;
+  readonly #generations: Pick<GenerationExchange, 'helloFields'>;
+  readonly #machineSignature: string;
   readonly #received = new WeakMap<Bond, Greeting>();
 
   /**
@@ -24,52 +24,52 @@ export class Greetings {
   constructor(
     wire: Pick<PeerWire, 'sendControl'>,
     own: () => Pick<Greeting, 'founders' | 'ephemeral'>,
-    marks: Pick<GroupMarks, 'greeting'>,
+    generations: Pick<GenerationExchange, 'helloFields'>,
     machine: string,
   ) {
-    this.#machine = machine;
-    this.#marks = marks;
+    this.#machineSignature = machine;
+    this.#generations = generations;
     this.#wire = wire;
-    this.#own = own;
+    this.#ownFields = own;
   }
 
-  /** @returns true if the peer will send a greeting too. Older releases do not. */
-  greet(bond: Bond): boolean {
-    if (bond.protocol < GREETING_SINCE) return false;
-    const greeting = {
+  /** @returns true if the peer will send a hello message too. Older releases do not. */
+  sendHello(bond: Bond): boolean {
+    if (bond.protocol < MIN_HELLO_PROTOCOL) return false;
+    const hello = {
       type: 'greeting',
-      ...this.#marks.greeting(bond),
-      ...this.#own(),
-      machine: this.#machine,
+      ...this.#generations.helloFields(bond),
+      ...this.#ownFields(),
+      machine: this.#machineSignature,
     } as const;
-    if (!this.#wire.sendControl(bond, greeting))
+    if (!this.#wire.sendControl(bond, hello))
       bond.close('LINK_LOST', 'the send buffer had no space for a hello message');
     return true;
   }
 
   /**
-   * @returns false if the peer has already sent a greeting, or if it runs another state machine. In the second case, the connection is
+   * @returns false if the peer has already sent a hello message, or if it runs another state machine. In the second case, the connection is
    * closed.
    */
-  received(bond: Bond, greeting: Greeting): boolean {
+  received(bond: Bond, hello: Greeting): boolean {
     if (this.#received.has(bond)) return false;
     // Compare the state machines explicitly. The derived group id includes the machine's signature, but the `group` option overrides
     // that id.
-    const { machine = this.#machine } = greeting;
-    if (machine !== this.#machine) {
+    const { machine = this.#machineSignature } = hello;
+    if (machine !== this.#machineSignature) {
       bond.close(
         'UNKNOWN_GROUP',
-        `the state machines differ: ${bond.peer.id} runs ${machine.slice(0, 200)}, but its peer runs ${this.#machine}`,
+        `the state machines differ: ${bond.peer.id} runs ${machine.slice(0, 200)}, but its peer runs ${this.#machineSignature}`,
       );
       return false;
     }
-    this.#received.set(bond, greeting);
+    this.#received.set(bond, hello);
     return true;
   }
 
-  /** Returns true if the peer has sent its greeting (hello message), or never will. */
-  areOver(bond: Bond): boolean {
-    return bond.protocol < GREETING_SINCE || this.#received.has(bond);
+  /** Returns true if the peer has sent its hello message, or never will. */
+  isComplete(bond: Bond): boolean {
+    return bond.protocol < MIN_HELLO_PROTOCOL || this.#received.has(bond);
   }
 
   isEphemeral(bond: Bond): boolean {
@@ -77,7 +77,7 @@ export class Greetings {
   }
 
   /** Returns the initial members that the peer lists, or null if it does not report them. */
-  foundersOf(bond: Bond): readonly string[] | null {
+  initialMembersListedBy(bond: Bond): readonly string[] | null {
     return this.#received.get(bond)?.founders ?? null;
   }
 }

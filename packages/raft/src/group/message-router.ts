@@ -2,7 +2,7 @@ import type { Bond, BondEvents, Lane, Refusal } from '@smalti/core';
 import type { GroupMessage } from '@smalti/wire';
 import { startedTwice } from '../api/errors.ts';
 import { bondedInput, keyOfBond } from '../peers/bonds.ts';
-import { messageOf } from '../peers/peer-wire.ts';
+import { toEngineMessage } from '../peers/peer-wire.ts';
 import type { GroupComponents } from './components.ts';
 
 /** The messages that only an initialized node can process. */
@@ -23,7 +23,7 @@ type MemberBody = Exclude<
 >;
 
 /** Handles the start and end of bonds (peer connections), and routes incoming messages to the group's components. */
-export class Arrivals implements BondEvents {
+export class MessageRouter implements BondEvents {
   readonly #group: GroupComponents;
 
   constructor(group: GroupComponents) {
@@ -32,20 +32,20 @@ export class Arrivals implements BondEvents {
 
   bonded(bond: Bond): void {
     if (this.#group.presences.closeIfTooOld(bond)) return;
-    if (!this.#group.greetings.greet(bond)) this.#met(bond);
+    if (!this.#group.hellos.sendHello(bond)) this.#registerPeer(bond);
   }
 
   /** Registers a peer once its hello message has arrived. */
-  #met(bond: Bond): void {
-    const { bonds, nodeState, proposals, platform, marks, memory, membership, events, ownCluster } =
+  #registerPeer(bond: Bond): void {
+    const { bonds, nodeState, proposals, platform, generations, memory, membership, events, ownCluster } =
       this.#group;
     const key = bonds.add(bond);
-    marks.sendMarks(bond);
+    generations.sendGenerations(bond);
     memory.sendReport(bond);
-    this.#group.presences.bonded(bond, this.#group.greetings.isEphemeral(bond));
+    this.#group.presences.bonded(bond, this.#group.hellos.isEphemeral(bond));
     this.#group.topics.bonded(bond);
     // This connection may replace an older one whose end is never reported.
-    if (key === nodeState.followed) this.#group.leaderLost();
+    if (key === nodeState.lastLeaderKey) this.#group.leaderLost();
     membership.bonded(key);
     proposals.forget(key);
     const { id: peer, incarnation, address, boot } = bond.peer;
@@ -57,13 +57,13 @@ export class Arrivals implements BondEvents {
     const { replica } = this.#group;
     replica?.driver.step(bondedInput(bond));
     replica?.bonded(key);
-    this.#group.release();
+    this.#group.retryHeldCalls();
   }
 
   objected(bond: Bond): void {
     const { health, bonds, replica } = this.#group;
     const peer = keyOfBond(bond);
-    if (health.over || bonds.get(peer) !== bond) return;
+    if (health.isEnded || bonds.get(peer) !== bond) return;
     replica?.driver.step({ type: 'objected', peer });
     this.#group.wake();
   }
@@ -71,8 +71,8 @@ export class Arrivals implements BondEvents {
   arriving(bond: Bond, lane: Lane): void {
     const { health, bonds, replica, sync } = this.#group;
     const peer = keyOfBond(bond);
-    if (health.over || bonds.get(peer) !== bond) return;
-    if (lane === 'bulk') sync?.arriving(bond.peer.id);
+    if (health.isEnded || bonds.get(peer) !== bond) return;
+    if (lane === 'bulk') sync?.onBytesArriving(bond.peer.id);
     else replica?.driver.step({ type: 'arriving', peer });
     if (lane !== 'bulk' && replica?.driver.leader === peer) replica.work.entriesArriving();
     this.#group.wake();
@@ -82,8 +82,8 @@ export class Arrivals implements BondEvents {
     const { bonds, nodeState, platform, memory, events, ownCluster, proposals } = this.#group;
     const key = keyOfBond(bond);
     const was = bonds.remove(bond);
-    this.#group.questions.left(bond);
-    this.#group.syncChannels.of(bond).close();
+    this.#group.questions.unbonded(bond);
+    this.#group.syncChannels.forBond(bond).close();
     // `ALREADY_BONDED` is harmless if this node has another connection to the peer. Otherwise the peer has rejected this process.
     if (reason.code === 'ALREADY_BONDED' && bonds.get(key) === undefined)
       this.#group.fail(startedTwice(bond.peer.id, reason.detail));
@@ -92,15 +92,15 @@ export class Arrivals implements BondEvents {
     const { code, detail } = reason;
     platform.logger.info(`disconnected from ${peer}: ${detail}`, { code });
     events.emit({ type: 'unbonded', peer, incarnation, code, reason: detail });
-    memory.left(key);
+    memory.unbonded(key);
     const departed = code === 'DEPARTED';
     this.#group.presences.unbonded(key, departed);
     this.#group.topics.unbonded(key);
     // The peer may never return, and its pending replies would otherwise be kept for as long as this node leads.
     proposals.forget(key);
     // Another incarnation with the same id may still be connected.
-    if (bonds.of(peer) === undefined) this.#group.sync?.unbonded(peer);
-    if (key === nodeState.followed) this.#group.leaderLost();
+    if (bonds.latestWithId(peer) === undefined) this.#group.sync?.unbonded(peer);
+    if (key === nodeState.lastLeaderKey) this.#group.leaderLost();
     const { replica } = this.#group;
     replica?.driver.step({ type: 'unbonded', peer: key, departed });
     replica?.unbonded(key);
@@ -111,7 +111,7 @@ export class Arrivals implements BondEvents {
 
   writable(bond: Bond, lane: Lane): void {
     if (lane === 'bulk') {
-      this.#group.syncChannels.of(bond).flush();
+      this.#group.syncChannels.forBond(bond).flush();
       this.#group.sync?.writable(bond.peer.id);
     }
     this.#group.topics.wake();
@@ -125,18 +125,18 @@ export class Arrivals implements BondEvents {
   }
 
   message(bond: Bond, lane: Lane, bytes: Uint8Array): void {
-    const { health, wire, greetings, marks, memory, ownCluster } = this.#group;
-    if (health.over) return;
-    const body = wire.open(bond, bytes);
+    const { health, wire, hellos, generations, memory, ownCluster } = this.#group;
+    if (health.isEnded) return;
+    const body = wire.decode(bond, bytes);
     // Sync messages and batches of published messages use the bulk lane, and no other message does.
     if (body === null || (lane === 'bulk') !== (body.type === 'sync' || body.type === 'topic-batch')) return;
     if (body.type === 'greeting') {
-      if (!greetings.received(bond, body)) return;
-      marks.greeted(bond, body);
-      this.#met(bond);
-    } else if (greetings.areOver(bond)) {
+      if (!hellos.received(bond, body)) return;
+      generations.checkHello(bond, body);
+      this.#registerPeer(bond);
+    } else if (hellos.isComplete(bond)) {
       if (body.type === 'birth') ownCluster.received(bond, body);
-      else if (body.type === 'mark') marks.receive(bond, body);
+      else if (body.type === 'mark') generations.receive(bond, body);
       else if (body.type === 'memory') memory.receive(bond, body);
       else if (body.type === 'presence') {
         this.#group.presences.received(bond, body);
@@ -146,11 +146,11 @@ export class Arrivals implements BondEvents {
         this.#group.questions.receive(bond, body);
       else if (body.type === 'topic-ack' || body.type === 'topic-batch')
         this.#group.topics.received(bond, body);
-      else if (this.#group.replica !== null) this.#take(bond, body);
+      else if (this.#group.replica !== null) this.#dispatch(bond, body);
     }
   }
 
-  #take(bond: Bond, body: MemberBody): void {
+  #dispatch(bond: Bond, body: MemberBody): void {
     const { bonds, forwarding, proposals, membership, wire, sync, syncChannels, replica } = this.#group;
     const from = keyOfBond(bond);
     if (body.type === 'forward') {
@@ -158,25 +158,29 @@ export class Arrivals implements BondEvents {
       if (bonds.get(from) !== bond) return;
       proposals.receive(from, body.term, body.id, body.envelopes);
     } else if (body.type === 'forward-reply') {
-      forwarding.answered(from, body.term, body.id, body.first, body);
+      forwarding.handleReply(from, body.term, body.id, body.first, body);
     } else if (body.type === 'sync') {
-      syncChannels.of(bond).received(body);
+      syncChannels.forBond(bond).received(body);
     } else if (body.type === 'sync-receipt') {
-      syncChannels.of(bond).receipted(body.id);
+      syncChannels.forBond(bond).recordReceipt(body.id);
     } else if (body.type === 'sync-offers') {
-      syncChannels.of(bond).offered(body.codecs);
+      syncChannels.forBond(bond).setPeerCodecs(body.codecs);
       sync?.offered(bond.peer.id, body.offers, body.ask);
     } else if (body.type === 'checkpoint-report') {
       // A late report from an older connection may come from a different version of the program.
-      if (bonds.get(from) === bond) replica?.reported(from, body);
+      if (bonds.get(from) === bond) replica?.receiveReport(from, body);
     } else {
       try {
         if (body.type === 'member-request' || body.type === 'member-reply') membership.received(from, body);
         else if (replica !== null) {
-          replica.receive(from, messageOf(body, replica.genesisEntry.framer), () => bonds.get(from) === bond);
+          replica.receive(
+            from,
+            toEngineMessage(body, replica.genesisEntry.framer),
+            () => bonds.get(from) === bond,
+          );
         }
       } catch (error) {
-        wire.nonsense(bond, error);
+        wire.closeAsMalformed(bond, error);
       }
     }
     this.#group.wake();

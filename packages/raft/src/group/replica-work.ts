@@ -8,10 +8,10 @@ import type { WorkSample, WorkSource } from '../status/stall-detector.ts';
 export interface ReplicaWorkDeps {
   readonly driver: Pick<
     Driver,
-    'commit' | 'syncSession' | 'durable' | 'lacksEntries' | 'isFull' | 'pendingWrites' | 'finishedWrites'
+    'commit' | 'syncSession' | 'durable' | 'lacksEntries' | 'isDiskFull' | 'pendingWrites' | 'finishedWrites'
   >;
   readonly applier: Pick<Applier, 'at' | 'paused' | 'stopped'>;
-  readonly checkpoints: Pick<Checkpointer, 'cutting' | 'pager' | 'isQuarantined' | 'isRepairFailing'> | null;
+  readonly checkpoints: Pick<Checkpointer, 'writer' | 'pager' | 'isQuarantined' | 'isRepairFailing'> | null;
   readonly skipsInLog: Pick<SkipsInLog, 'searchedEntries'>;
   /** The views of a paged state. A state machine reads them while it rebuilds its own database. */
   readonly views: { readonly coldReads: number } | undefined;
@@ -27,11 +27,11 @@ const NO_PROGRESS = {
   fetched: 0,
   arrivals: 0,
   viewReads: 0,
-  cut: 0,
+  checkpointSteps: 0,
 };
 
 /** Returns true if the counter has changed since the previous sample. */
-type Moved = (counter: keyof typeof NO_PROGRESS) => boolean;
+type HasCounterChanged = (counter: keyof typeof NO_PROGRESS) => boolean;
 
 /**
  * Finds the work that a replica has not finished. A checkpoint, an install or a repair that advances counts as progress, but only for the
@@ -62,7 +62,7 @@ export class ReplicaWork implements WorkSource {
   }
 
   get isBusy(): boolean {
-    return this.#mustStore() || this.#mustApply() || this.#mustCut();
+    return this.#mustStore() || this.#mustApply() || this.#mustWriteCheckpoint();
   }
 
   sample(): ReturnType<WorkSource['sample']> {
@@ -78,36 +78,36 @@ export class ReplicaWork implements WorkSource {
       fetched: this.#fetches,
       arrivals: this.#arrivals,
       viewReads: views?.coldReads ?? 0,
-      cut: checkpoints?.cutting.steps ?? 0,
+      checkpointSteps: checkpoints?.writer.steps ?? 0,
     };
-    const moved: Moved = (counter) => this.#counters[counter] !== before[counter];
-    const store = this.#mustStore() ? this.#storing(moved) : null;
+    const moved: HasCounterChanged = (counter) => this.#counters[counter] !== before[counter];
+    const store = this.#mustStore() ? this.#sampleLogWrites(moved) : null;
     this.#wasWriting = driver.pendingWrites > 0;
     return {
       store,
-      apply: this.#mustApply() ? this.#applying(moved) : null,
-      checkpoint: this.#mustCut() ? this.#cutting(moved) : null,
+      apply: this.#mustApply() ? this.#sampleApplying(moved) : null,
+      checkpoint: this.#mustWriteCheckpoint() ? this.#sampleCheckpointWrite(moved) : null,
     };
   }
 
   #mustStore(): boolean {
     const { driver } = this.#deps;
-    return driver.pendingWrites > 0 || driver.isFull || driver.lacksEntries;
+    return driver.pendingWrites > 0 || driver.isDiskFull || driver.lacksEntries;
   }
 
   #mustApply(): boolean {
     return this.#deps.applier.at.index < this.#deps.driver.commit;
   }
 
-  #mustCut(): boolean {
-    return this.#deps.checkpoints?.cutting.isIdle === false;
+  #mustWriteCheckpoint(): boolean {
+    return this.#deps.checkpoints?.writer.isIdle === false;
   }
 
-  #storing(moved: Moved): WorkSample {
+  #sampleLogWrites(moved: HasCounterChanged): WorkSample {
     const { driver } = this.#deps;
     // A nearly full disk may take the term and the vote again and again, but no entry.
-    const hasAdvanced = moved('durable') || (moved('writes') && !driver.lacksEntries && !driver.isFull);
-    if (driver.isFull) return { hasAdvanced, waitsFor: 'free disk space for its log' };
+    const hasAdvanced = moved('durable') || (moved('writes') && !driver.lacksEntries && !driver.isDiskFull);
+    if (driver.isDiskFull) return { hasAdvanced, waitsFor: 'free disk space for its log' };
     const catchUp = 'a catch-up, which needs its peers and its disk';
     if (driver.pendingWrites > 0) {
       // A write that began since the previous sample does not explain why entries are missing.
@@ -124,12 +124,12 @@ export class ReplicaWork implements WorkSource {
     };
   }
 
-  #applying(moved: Moved): WorkSample {
+  #sampleApplying(moved: HasCounterChanged): WorkSample {
     const cause = this.#applyingCause(moved);
     return moved('applied') ? { ...cause, hasAdvanced: true } : cause;
   }
 
-  #applyingCause(moved: Moved): WorkSample {
+  #applyingCause(moved: HasCounterChanged): WorkSample {
     const { applier, checkpoints } = this.#deps;
     if (applier.stopped)
       return { hasAdvanced: false, waitsFor: 'a restart, because its state machine failed' };
@@ -137,24 +137,24 @@ export class ReplicaWork implements WorkSource {
     const hasAdvanced = moved('searched') || this.#hasSynced(moved);
     if (checkpoints?.isQuarantined) return { hasAdvanced, waitsFor: 'the repair of its state' };
     if (applier.paused) return { hasAdvanced, waitsFor: 'the install of a checkpoint' };
-    if (checkpoints?.pager?.isWaiting) return this.#cutting(moved);
+    if (checkpoints?.pager?.isWaiting) return this.#sampleCheckpointWrite(moved);
     return { hasAdvanced: moved('searched'), waitsFor: 'its disk to read entries from the log' };
   }
 
-  #hasSynced(moved: Moved): boolean {
+  #hasSynced(moved: HasCounterChanged): boolean {
     // Each retry of a repair reads the same chunks again.
     if (this.#deps.checkpoints?.isRepairFailing) return moved('fetched');
     return moved('sync') || (this.#deps.applier.paused && moved('viewReads'));
   }
 
-  #cutting(moved: Moved): WorkSample {
-    const { cutting, pager } = this.#deps.checkpoints ?? {};
-    if (cutting?.waitsForSpace) return { hasAdvanced: false, waitsFor: 'free disk space for a checkpoint' };
+  #sampleCheckpointWrite(moved: HasCounterChanged): WorkSample {
+    const { writer, pager } = this.#deps.checkpoints ?? {};
+    if (writer?.waitsForSpace) return { hasAdvanced: false, waitsFor: 'free disk space for a checkpoint' };
     // The retries of a checkpoint that keeps failing get nowhere.
     if (pager?.isFailing)
       return { hasAdvanced: false, waitsFor: 'a checkpoint that does not fail (its log has the error)' };
     return {
-      hasAdvanced: moved('cut') || cutting?.isThrottled === true,
+      hasAdvanced: moved('checkpointSteps') || writer?.isThrottled === true,
       waitsFor: 'its disk to write a checkpoint',
     };
   }

@@ -24,7 +24,7 @@ import { recordInitialItems } from '../machine/machine-calls.ts';
 import { SkipsInLog } from '../machine/skips-in-log.ts';
 import { Ticker } from '../machine/ticker.ts';
 import { VersionRaiser } from '../machine/version-raiser.ts';
-import { Reports } from '../members/member-reports.ts';
+import { MemberReports } from '../members/member-reports.ts';
 import { MemberStalls } from '../members/member-stalls.ts';
 import { StallDetector } from '../status/stall-detector.ts';
 import { ClockWatch } from './clock-watch.ts';
@@ -32,10 +32,10 @@ import type { GroupComponents, ReplicaComponents } from './components.ts';
 import { ReplicaWork } from './replica-work.ts';
 
 /** The share of the heartbeat interval for which a leader delays a new commit index, in order to piggyback it on entries. */
-const COMMIT_DELAY = 1 / 20;
+const COMMIT_DELAY_SHARE = 1 / 20;
 
 /** The interval at which possibly lost messages are repeated, in heartbeats. */
-const REPEAT_BEATS = 4;
+const RESEND_HEARTBEATS = 4;
 
 /** The components of a node that belongs to a cluster: the engine with its driver, and the components that apply committed entries. */
 export class Replica implements ReplicaComponents {
@@ -46,33 +46,33 @@ export class Replica implements ReplicaComponents {
   readonly installer: Installer | null;
   readonly skips: CommandSkipper;
   readonly work: ReplicaWork;
-  readonly detector: StallDetector;
+  readonly stallDetector: StallDetector;
   readonly stalls: MemberStalls;
   readonly #group: GroupComponents;
   readonly #skipsInLog: SkipsInLog;
-  readonly #reports: Reports;
-  readonly #versions: VersionRaiser;
+  readonly #reports: MemberReports;
+  readonly #versionRaiser: VersionRaiser;
   readonly #ticker: Ticker;
   readonly #clockWatch: ClockWatch;
   /** Retries failed sends and proposals. */
-  readonly #again: Retry;
+  readonly #retry: Retry;
   /** A commit index that the applier has not been given yet, or null. */
   #deferredCommit: Index | null = null;
 
   constructor(group: GroupComponents, genesisEntry: GenesisEntry, restored: Restored, lastStamp: number) {
     const { machine, timing } = group.options;
-    const repeatMs = REPEAT_BEATS * timing.heartbeatMs;
+    const repeatMs = RESEND_HEARTBEATS * timing.heartbeatMs;
     this.#group = group;
     this.genesisEntry = genesisEntry;
     this.driver = this.#makeDriver(lastStamp);
     this.#skipsInLog = new SkipsInLog(this.driver);
     this.applier = this.#makeApplier();
-    this.#reports = new Reports(group, repeatMs);
+    this.#reports = new MemberReports(group, repeatMs);
     this.checkpoints = this.#makeCheckpoints(restored);
     this.#ticker = new Ticker(machine, group, (cause) => this.applier.fail(cause), this.applier.version);
     this.installer = this.#makeInstaller();
-    this.#again = new Retry(group.platform.clock, repeatMs, () => group.wake());
-    this.#versions = new VersionRaiser(group, this.applier.version, this.#reports, this.#again);
+    this.#retry = new Retry(group.platform.clock, repeatMs, () => group.wake());
+    this.#versionRaiser = new VersionRaiser(group, this.applier.version, this.#reports, this.#retry);
     this.skips = new CommandSkipper(this.#skipsInLog, group, this.applier, this.#reports, (what) => {
       const { entry, by, reason } = what;
       group.note('warn', `the command in entry ${entry.index} is skipped, as requested on ${by}: ${reason}`);
@@ -82,17 +82,18 @@ export class Replica implements ReplicaComponents {
     const { driver, applier, checkpoints } = this;
     const views = group.options.checkpoints?.paging?.views;
     this.work = new ReplicaWork({ driver, applier, checkpoints, views, skipsInLog: this.#skipsInLog });
-    this.detector = new StallDetector(group.platform.clock, progressSampleMs(timing), this.work, () =>
-      this.#sampled(),
+    this.stallDetector = new StallDetector(group.platform.clock, progressSampleMs(timing), this.work, () =>
+      this.#onProgressSampled(),
     );
     this.stalls = new MemberStalls(group, driver, timing);
   }
 
-  #sampled(): void {
+  #onProgressSampled(): void {
     const { memory, self } = this.#group;
-    this.stalls.judged(/* mark: own-stall */ this.detector.stall);
+    this.stalls.onOwnVerdict(/* mark: own-stall */ this.stallDetector.stall);
     // The snapshot of a stuck checkpoint may be what fills the memory, and a full voter makes the whole group refuse writes.
-    if (this.detector.checkpointWaitsFor !== null && memory.isAtLimit(self)) this.checkpoints?.spare();
+    if (this.stallDetector.checkpointWaitsFor !== null && memory.isAtLimit(self))
+      this.checkpoints?.freeMemory();
   }
 
   #makeDriver(lastStamp: number): Driver {
@@ -106,18 +107,18 @@ export class Replica implements ReplicaComponents {
       seed: Math.floor(platform.random.next() * 0x1_0000_0000),
       reluctant: preference === 'reluctant',
       leaseMs,
-      commitDelayMs: timing.commitDelayMs ?? timing.heartbeatMs * COMMIT_DELAY,
+      commitDelayMs: timing.commitDelayMs ?? timing.heartbeatMs * COMMIT_DELAY_SHARE,
       awaitVotersMs: awaitVotersMs(timing),
       logsTimeJumps: options.machine.timeJumped !== undefined,
       hasCalendar: options.machine.calendarLead !== undefined,
       leasesAreOrphaned: options.leasesAreOrphaned === true,
-      isAlone: ownCluster.isFoundedAlone,
-      trustsLog: options.leadsAloneAtOnce === true && options.rollbackDetector.isSure(log.group),
+      isAlone: ownCluster.isBootstrappedAlone,
+      trustsLog: options.leadsAloneAtOnce === true && options.rollbackDetector.isLogTrusted(log.group),
     };
     return new Driver(engine, log, lastStamp, platform.clock, {
       emit: (event) => this.#onDriverEvent(event),
       send: (to, message) => wire.sendMessage(to, message),
-      pulseOf: (peer) => bonds.get(peer)?.pulse ?? null,
+      keepaliveOf: (peer) => bonds.get(peer)?.pulse ?? null,
       calendarLead: () => this.#calendarLead(),
       fail: (error) => this.#group.fail(error),
       wake: () => this.#group.wake(),
@@ -127,7 +128,7 @@ export class Replica implements ReplicaComponents {
   /** The engine asks during a step, which an error must not interrupt. */
   #calendarLead(): number | null {
     try {
-      return this.#group.options.machine.calendarLead?.(this.applier.version.now) ?? null;
+      return this.#group.options.machine.calendarLead?.(this.applier.version.current) ?? null;
     } catch (error) {
       this.applier.fail(error);
       return null;
@@ -147,14 +148,14 @@ export class Replica implements ReplicaComponents {
       skipsInLog: this.#skipsInLog,
       platform: group.platform,
       driver: this.driver,
-      fed: (payload, at) => group.sync?.fed(payload, at),
+      onSyncEntryApplied: (payload, at) => group.sync?.onSyncEntryApplied(payload, at),
       ...(checkpoints?.paging == null ? {} : { mayApply: () => this.checkpoints?.pager?.mayApply() ?? true }),
-      passed: (entry) => this.checkpoints?.passed(entry),
+      onEntryApplied: (entry) => this.checkpoints?.onEntryApplied(entry),
       applied: (at) => {
-        group.age.applied(at.index);
+        group.staleness.applied(at.index);
         group.reads.applied(at.index);
-        this.#moved('applied', at);
-        this.#ticker.changed();
+        this.#updatePosition('applied', at);
+        this.#ticker.schedulePoll();
       },
       failed: (cause, at) => this.#machineFailed(cause, at),
       fault: (error) => group.fail(error),
@@ -169,7 +170,7 @@ export class Replica implements ReplicaComponents {
     const { hasher } = group.platform;
     const state = () => ({
       machine,
-      version: applier.version.now,
+      version: applier.version.current,
       sessions: applier.sessions,
       genesisEntry,
       log,
@@ -183,7 +184,7 @@ export class Replica implements ReplicaComponents {
       skipsInLog: this.#skipsInLog,
       reports: this.#reports,
       start: restored.type === 'checkpoint' ? restored.loaded : null,
-      about: () => this.#about(),
+      machineReport: () => this.#machineReport(),
       capture: (marker, entry) => captureState(state(), marker, entry),
       paged: {
         machine,
@@ -204,7 +205,7 @@ export class Replica implements ReplicaComponents {
         sync: () => group.sync?.status() ?? null,
       },
       safeToPrune: () => group.sync?.safeToPrune() ?? null,
-      quarantine: (why) => group.endings.quarantine(why),
+      quarantine: (why) => group.shutdown.quarantine(why),
       emit: (what) => group.events.emit({ type: 'checkpoint', ...what }),
     });
   }
@@ -234,7 +235,7 @@ export class Replica implements ReplicaComponents {
         this.checkpoints?.installed(loaded.root === null ? null : loaded);
         // The installed checkpoint may cover the entries of pending commands, so resend them.
         group.leaderLost();
-        group.release();
+        group.retryHeldCalls();
       },
       fault: (error) => group.fail(error),
     });
@@ -255,52 +256,52 @@ export class Replica implements ReplicaComponents {
         this.#skipsInLog.written(event.entries);
         return;
       case 'end':
-        this.#moved('log', event.at);
+        this.#updatePosition('log', event.at);
         return;
       case 'read-ready':
         group.reads.ready(event.id, event.index);
         return;
       case 'read-failed':
         group.reads.failed(event.id);
-        group.retry.later();
+        group.retry.schedule();
         return;
       case 'role':
-        this.#role(event);
-        this.#ticker.changed();
+        this.#onRoleChanged(event);
+        this.#ticker.schedulePoll();
         return;
       case 'configuration':
         scheduler.endOfTurn(() => {
-          group.membership.changed(event);
-          group.ownCluster.configured();
+          group.membership.onConfiguration(event);
+          group.ownCluster.onConfiguration();
         });
         return;
       case 'removed':
-        scheduler.endOfTurn(() => group.endings.leave(event.at));
+        scheduler.endOfTurn(() => group.shutdown.leave(event.at));
         return;
       case 'sure':
-        scheduler.endOfTurn(() => group.marks.caughtUp());
+        scheduler.endOfTurn(() => group.generations.caughtUp());
         return;
       case 'note':
         group.note(event.level, event.text);
         return;
       default:
-        group.sync?.session(event);
+        group.sync?.queueSessionEvent(event);
     }
   }
 
-  #role({ role, term, leader }: Extract<Effect, { type: 'role' }>): void {
+  #onRoleChanged({ role, term, leader }: Extract<Effect, { type: 'role' }>): void {
     const group = this.#group;
-    group.nodeState.plays(role, term);
-    if (role !== 'leader') group.backlog.forget();
-    if (group.nodeState.follow(leader, term)) group.leaderLost();
+    group.nodeState.setRole(role, term);
+    if (role !== 'leader') group.backlog.reset();
+    if (group.nodeState.setLeader(leader, term)) group.leaderLost();
     group.platform.scheduler.endOfTurn(() => {
-      if (!group.health.over) group.membership.role(term);
+      if (!group.health.isEnded) group.membership.onRoleChanged(term);
     });
-    group.release();
+    group.retryHeldCalls();
   }
 
-  #moved(position: 'log' | 'committed' | 'applied', to: Cursor): void {
-    this.#group.nodeState.moved(position, to);
+  #updatePosition(position: 'log' | 'committed' | 'applied', to: Cursor): void {
+    this.#group.nodeState.setPosition(position, to);
     this.#group.wake();
   }
 
@@ -328,18 +329,18 @@ export class Replica implements ReplicaComponents {
   #reportCommitted(index: Index): void {
     const term = this.driver.termAt(index);
     const known = this.#group.nodeState.position('committed').index;
-    if (term !== undefined && index > known) this.#moved('committed', { index, term });
+    if (term !== undefined && index > known) this.#updatePosition('committed', { index, term });
   }
 
   #machineFailed(cause: unknown, at: Cursor): void {
     this.#ticker.stop();
-    this.#group.endings.machineFailed(cause, at);
+    this.#group.shutdown.machineFailed(cause, at);
   }
 
   /** Returns the fields of this node's report to the leader that describe the state machine. */
-  #about(): Pick<CheckpointReport, 'machine' | 'failed'> {
+  #machineReport(): Pick<CheckpointReport, 'machine' | 'failed'> {
     const { version, failure } = this.applier;
-    return { machine: version.known.newest, failed: failure?.command ?? null };
+    return { machine: version.supported.newest, failed: failure?.command ?? null };
   }
 
   /** Proposes the tick that must precede the waiting commands. Returns false if they must wait, because a new leader cannot tell yet. */
@@ -352,18 +353,18 @@ export class Replica implements ReplicaComponents {
   poll(): void {
     const { clock } = this.#group.platform;
     this.#clockWatch.check(clock.now(), () => this.driver.clock);
-    this.#versions.poll();
+    this.#versionRaiser.poll();
     if (this.checkpoints !== null) this.checkpoints.poll();
     else {
-      const report = { cut: null, format: 0, wanted: 0 as Index, ...this.#about() };
-      if (this.#reports.sendIfDue(clock.now(), report) < Number.POSITIVE_INFINITY) this.#again.later();
+      const report = { cut: null, format: 0, wanted: 0 as Index, ...this.#machineReport() };
+      if (this.#reports.sendIfDue(clock.now(), report) < Number.POSITIVE_INFINITY) this.#retry.schedule();
     }
-    this.detector.poll();
+    this.stallDetector.poll();
     this.stalls.poll();
   }
 
   versionBlockers(): readonly MemberKey[] {
-    return this.#versions.blockers();
+    return this.#versionRaiser.blockers();
   }
 
   bonded(peer: MemberKey): void {
@@ -377,7 +378,7 @@ export class Replica implements ReplicaComponents {
     this.stalls.update(peer);
   }
 
-  reported(from: MemberKey, report: CheckpointReport): void {
+  receiveReport(from: MemberKey, report: CheckpointReport): void {
     this.#reports.received(from, report);
   }
 
@@ -406,11 +407,11 @@ export class Replica implements ReplicaComponents {
     if (restored.type !== 'log') this.applier.pause();
     if (restored.type === 'checkpoint') {
       // Everything in the checkpoint is committed, even if the log's commit index is lower.
-      this.#moved('committed', restored.loaded.anchor.at);
+      this.#updatePosition('committed', restored.loaded.anchor.at);
       if (this.applier.install(restored.loaded)) this.applier.resume();
     }
     if (restored.type === 'log') this.#installInitialState();
-    if (restored.type === 'needs-state') this.checkpoints?.lacks(restored.anchor, restored.why);
+    if (restored.type === 'needs-state') this.checkpoints?.onStateMissing(restored.anchor, restored.why);
     // Publish the stored commit index now, because the search for skip entries may take a while.
     this.#reportCommitted(this.driver.commit);
     this.#skipsInLog.search({ ...platform, log: options.log }, this.applier.at.index, (error) => {
@@ -432,8 +433,8 @@ export class Replica implements ReplicaComponents {
   close(why: SmaltiError): void {
     this.skips.close(why);
     this.installer?.close();
-    this.#again.close();
-    this.detector.close();
+    this.#retry.close();
+    this.stallDetector.close();
     this.stalls.close();
     this.driver.close();
     this.applier.stop();

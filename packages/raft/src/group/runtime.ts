@@ -17,7 +17,13 @@ import {
 } from '@smalti/core';
 import type { GroupMessage } from '@smalti/wire';
 import type { GroupLimits } from '../api/defaults.ts';
-import { cannotBegin, catchingUp, offlineReasonOf, skipRefused, stalledReason } from '../api/errors.ts';
+import {
+  catchingUpReason,
+  explainOffline,
+  skipRefused,
+  stalledReason,
+  strategyStartFailed,
+} from '../api/errors.ts';
 import type { Platform, Role } from '../api/options.ts';
 import type { SkipOptions, SkippedCommand } from '../api/skips.ts';
 import type { Position } from '../api/when.ts';
@@ -27,7 +33,7 @@ import { OwnCluster } from '../bootstrap/own-cluster.ts';
 import { Admission } from '../calls/admission.ts';
 import { Backlog } from '../calls/backlog.ts';
 import { rejectUndecodable } from '../calls/before-append.ts';
-import { EndedCalls } from '../calls/call-metrics.ts';
+import { CallMetrics } from '../calls/call-metrics.ts';
 import { Commands } from '../calls/commands.ts';
 import { Forwarding } from '../calls/forwarding.ts';
 import { PreparedRounds } from '../calls/prepared-round.ts';
@@ -36,8 +42,8 @@ import { Reads } from '../calls/reads.ts';
 import { SlowCommands } from '../calls/slow-commands.ts';
 import { SyncChannels } from '../catch-up/sync-channel.ts';
 import { SyncHost } from '../catch-up/sync-host.ts';
-import { genesisEntryOf, lastStampOf, type Restored } from '../checkpoints/restore.ts';
-import { BLANK, type Consensus } from '../context/context.ts';
+import { genesisEntryOf, type Restored, readLastStamp } from '../checkpoints/restore.ts';
+import { type Consensus, UNINITIALIZED_CONSENSUS } from '../context/context.ts';
 import type { ProposalPosition } from '../engine/io.ts';
 import { Watches } from '../machine/watches.ts';
 import { MemberMemory } from '../members/member-memory.ts';
@@ -48,21 +54,21 @@ import { Presences } from '../members/presences.ts';
 import { runAudited } from '../members/run-audited.ts';
 import { Bonds } from '../peers/bonds.ts';
 import { PeerWire } from '../peers/peer-wire.ts';
-import { GroupMarks } from '../rollback/generation-exchange.ts';
+import { GenerationExchange } from '../rollback/generation-exchange.ts';
 import { describeCatchUp } from '../status/catch-up-text.ts';
 import { type CurrentGroupState, GroupEvents } from '../status/events.ts';
 import { Health } from '../status/health.ts';
 import { NodeState } from '../status/node-state.ts';
-import { Age } from '../status/staleness.ts';
+import { Staleness } from '../status/staleness.ts';
 import { describeStall } from '../status/stall-detector.ts';
 import { ViewEvents } from '../status/view-events.ts';
 import { MemberTopics } from '../topics/member-topics.ts';
 import type { GroupComponents, GroupOptions } from './components.ts';
-import { Greetings } from './hello-exchange.ts';
-import { Arrivals } from './message-router.ts';
+import { HelloExchange } from './hello-exchange.ts';
+import { MessageRouter } from './message-router.ts';
 import { Replica } from './replica.ts';
-import { Endings } from './shutdown.ts';
-import { syncPortOf } from './sync-port.ts';
+import { Shutdown } from './shutdown.ts';
+import { createSyncPort } from './sync-port.ts';
 
 /**
  * One group on one node. It creates the components and serves as their shared context. Inputs are handled as they arrive; work that can be
@@ -81,29 +87,29 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
   readonly wire = new PeerWire(this.bonds);
   readonly syncChannels: SyncChannels;
   readonly nodeState: NodeState;
-  readonly age: Age;
-  readonly marks: GroupMarks;
+  readonly staleness: Staleness;
+  readonly generations: GenerationExchange;
   readonly memory: MemberMemory;
   readonly questions: MemberQuestions;
   readonly topics: MemberTopics;
   readonly presences: Presences;
-  readonly greetings: Greetings;
+  readonly hellos: HelloExchange;
   readonly ownCluster: OwnCluster;
   readonly membership: Membership;
   readonly retry: Retry;
   readonly backlog: Backlog;
   readonly admission: Admission;
-  readonly ended: EndedCalls;
+  readonly callMetrics: CallMetrics;
   readonly commands: Commands;
   readonly reads: Reads;
   readonly forwarding: Forwarding;
   readonly proposals: Proposals;
   readonly slowCommands: SlowCommands | null;
-  readonly endings = new Endings(this);
+  readonly shutdown = new Shutdown(this);
   transportGroup: TransportGroup | null = null;
   replica: Replica | null = null;
   sync: SyncHost | null = null;
-  readonly #news: ViewEvents;
+  readonly #viewEvents: ViewEvents;
   /** The restored state, kept until the replica takes it over. */
   #restored: Restored = { type: 'log' };
   #turnDue = false;
@@ -120,15 +126,17 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
       failed: (error) => this.replica?.applier.fail(error),
       releaseFailed: (error) => platform.logger.error(error.message),
     };
-    this.marks = new GroupMarks(options.rollbackDetector, {
+    this.generations = new GenerationExchange(options.rollbackDetector, {
       context: this,
       log,
       bonds: this.bonds,
       wire: this.wire,
       driver: () => this.replica?.driver ?? null,
-      over: () => this.health.over,
+      isEnded: () => this.health.isEnded,
     });
-    this.memory = new MemberMemory(this, this.bonds, this.wire, () => this.replica?.checkpoints?.spare());
+    this.memory = new MemberMemory(this, this.bonds, this.wire, () =>
+      this.replica?.checkpoints?.freeMemory(),
+    );
     this.questions = new MemberQuestions(this, this.bonds, this.wire);
     this.topics = new MemberTopics(this, this.bonds, this.wire);
     this.syncChannels = new SyncChannels({
@@ -138,13 +146,13 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
       host: () => this.sync,
     });
     this.presences = new Presences(this, this.bonds, options.timing.heartbeatMs);
-    const greeting = () => ({ founders: this.ownCluster.founders, ephemeral: options.ephemeral });
-    this.greetings = new Greetings(this.wire, greeting, this.marks, machine.signature);
-    this.retry = new Retry(clock, options.timing.heartbeatMs / 2, () => this.release());
+    const hello = () => ({ founders: this.ownCluster.initialMembers, ephemeral: options.ephemeral });
+    this.hellos = new HelloExchange(this.wire, hello, this.generations, machine.signature);
+    this.retry = new Retry(clock, options.timing.heartbeatMs / 2, () => this.retryHeldCalls());
     this.nodeState = new NodeState(this.events, log.last);
     this.backlog = new Backlog(clock, limits);
     this.admission = new Admission(clock, limits, this.backlog, () => this.offlineReason());
-    this.ended = new EndedCalls(this);
+    this.callMetrics = new CallMetrics(this);
     platform.meter.gauge('group.max_pending_bytes', limits.maxPendingBytes);
     this.commands = new Commands(options.boot, this, this.admission, options.preparer);
     this.reads = new Reads(this, this.admission, (id) => this.replica?.read(id));
@@ -165,12 +173,12 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
       presences: this.presences,
       init: (call) => this.ownCluster.init(call),
       safe: () => this.events.emit({ type: 'safe' }),
-      left: (at) => this.endings.leave(at),
-      refusal: () => this.health.overRefusal('not-applied'),
-      removed: (at) => platform.scheduler.endOfTurn(() => this.endings.leave(at)),
+      left: (at) => this.shutdown.leave(at),
+      refusal: () => this.health.endedError('not-applied'),
+      removed: (at) => platform.scheduler.endOfTurn(() => this.shutdown.leave(at)),
     });
-    this.age = new Age(() => clock.now());
-    this.#news = new ViewEvents(clock, (news) => this.events.emit(news));
+    this.staleness = new Staleness(() => clock.now());
+    this.#viewEvents = new ViewEvents(clock, (event) => this.events.emit(event));
     this.ownCluster = new OwnCluster(options, this, {
       bonds: this.bonds,
       wire: this.wire,
@@ -183,9 +191,9 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
         this.wake();
       },
       oldestVersion: versionsOf(machine).oldest,
-      foundersOf: (bond) => this.greetings.foundersOf(bond),
+      initialMembersListedBy: (bond) => this.hellos.initialMembersListedBy(bond),
       begin: (genesisEntry) => this.#begin(genesisEntry),
-      over: () => this.health.over,
+      isEnded: () => this.health.isEnded,
     });
   }
 
@@ -193,7 +201,10 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
   start(restored: Restored): void {
     this.#restored = restored;
     this.ownCluster.start(genesisEntryOf(restored));
-    this.transportGroup = this.options.transport.attach(this.ownCluster.credentials(), new Arrivals(this));
+    this.transportGroup = this.options.transport.attach(
+      this.ownCluster.credentials(),
+      new MessageRouter(this),
+    );
     this.membership.open(this.transportGroup);
     this.ownCluster.open();
   }
@@ -211,7 +222,7 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
   // The context for components
 
   get consensus(): Consensus {
-    return this.replica?.driver ?? BLANK;
+    return this.replica?.driver ?? UNINITIALIZED_CONSENSUS;
   }
 
   applied(): Cursor {
@@ -220,7 +231,7 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
 
   offlineReason(): SmaltiError | null {
     const reason = this.#waitReason();
-    const stall = this.health.answers ? (this.replica?.detector.stall ?? null) : null;
+    const stall = this.health.isReadable ? (this.replica?.stallDetector.stall ?? null) : null;
     return stall === null ? reason : stalledReason(`this node is ${describeStall(stall)}`, reason);
   }
 
@@ -228,13 +239,14 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
     const unsafe = this.online ? this.membership.readiness.reason : this.ownCluster.foreignPeers.suspension;
     const catchUp = this.#catchUpText();
     const hasLeader = this.nodeState.leader !== null;
-    if (catchUp !== null && hasLeader) return catchingUp(unsafe === null ? catchUp : `${catchUp}; ${unsafe}`);
+    if (catchUp !== null && hasLeader)
+      return catchingUpReason(unsafe === null ? catchUp : `${catchUp}; ${unsafe}`);
     if (unsafe !== null) return new SmaltiError('OFFLINE', unsafe, { retryable: true });
     if (this.online) return null;
     const isThere = (key: MemberKey): boolean => key === this.self || this.bonds.get(key) !== undefined;
     const absence = describeMissingVoters(this.consensus.configuration, isThere);
     const state = absence === null || catchUp === null ? (absence ?? catchUp) : `${absence}; ${catchUp}`;
-    return offlineReasonOf(this.bonds.lastRefusal, this.ownCluster.founding, state);
+    return explainOffline(this.bonds.lastRefusal, this.ownCluster.bootstrapStatus, state);
   }
 
   #catchUpText(): string | null {
@@ -242,10 +254,10 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
     if (view === null || this.health.machineFailed) return null;
     const own = this.nodeState.position('committed');
     // A follower's commit index cannot pass the end of its log, so the leader's may be higher.
-    const committed = view.announced > own.index ? { ...own, index: view.announced } : own;
+    const committed = view.leaderCommit > own.index ? { ...own, index: view.leaderCommit } : own;
     const sync = this.sync?.status() ?? null;
     const text = describeCatchUp({ sync, applied: this.applied(), committed, machineFailure: null });
-    return text === null ? null : `this node is ${text}${view.full ? ', and its disk is full' : ''}`;
+    return text === null ? null : `this node is ${text}${view.isDiskFull ? ', and its disk is full' : ''}`;
   }
 
   propose(
@@ -268,14 +280,14 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
 
   fail(error: SmaltiError): void {
     this.ownCluster.close();
-    this.endings.fail(error);
+    this.shutdown.fail(error);
   }
 
   /** Schedules the end-of-turn work, at most once per event loop turn. */
   wake(): void {
-    if (this.#turnDue || this.health.over) return;
+    if (this.#turnDue || this.health.isEnded) return;
     this.#turnDue = true;
-    this.platform.scheduler.endOfTurn(() => this.#turn());
+    this.platform.scheduler.endOfTurn(() => this.#endTurn());
   }
 
   /** Resends this node's pending commands, and refuses the queued forwarded commands so that the followers resend them. */
@@ -284,7 +296,7 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
     this.proposals.leaderLost();
   }
 
-  release(): void {
+  retryHeldCalls(): void {
     this.forwarding.release();
     this.reads.release();
     this.wake();
@@ -305,11 +317,11 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
   }
 
   get leads(): boolean {
-    return !this.health.over && this.consensus.leads;
+    return !this.health.isEnded && this.consensus.leads;
   }
 
   get role(): Role {
-    return this.health.over ? 'follower' : (this.replica?.driver.role ?? 'blank');
+    return this.health.isEnded ? 'follower' : (this.replica?.driver.role ?? 'blank');
   }
 
   get online(): boolean {
@@ -329,8 +341,8 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
   }
 
   ageMs(): number | null {
-    this.age.note(this.replica?.driver.fresh ?? null, this.applied().index);
-    return this.age.ms;
+    this.staleness.recordBound(this.replica?.driver.stalenessBound ?? null, this.applied().index);
+    return this.staleness.ms;
   }
 
   async skip(index: number, options: SkipOptions): Promise<SkippedCommand> {
@@ -341,7 +353,7 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
       by: options.by,
     } as const;
     return runAudited(this.options.ordered, order, async () => {
-      const refusal = this.health.overRefusal('none');
+      const refusal = this.health.endedError('none');
       if (refusal !== null) throw refusal;
       if (this.replica === null) throw skipRefused('blank', 'this node does not belong to a cluster yet');
       return this.replica.skips.skip(index, options);
@@ -351,25 +363,25 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
   /** Closes the group on this node. */
   close(): Promise<void> {
     this.ownCluster.close();
-    return this.endings.close();
+    return this.shutdown.close();
   }
 
-  #turn(): void {
+  #endTurn(): void {
     this.#turnDue = false;
-    this.commands.turn();
-    this.ended.turn();
+    this.commands.endTurn();
+    this.callMetrics.endTurn();
     const { replica, health } = this;
-    if (replica === null || health.over) return;
+    if (replica === null || health.isEnded) return;
     const { driver } = replica;
     // Commands that no majority can apply would only time out, and fill the disks that the nodes may be waiting for.
-    const isHeld = replica.stalls.isGroupStalled && health.answers && this.applied().index < driver.commit;
+    const isHeld = replica.stalls.isGroupStalled && health.isReadable && this.applied().index < driver.commit;
     const mayAppend = replica.tickBeforeCommands() && !(/* mark: commands-are-held */ isHeld);
     // Flush reads first, because a read may need a tick entry, which must precede the commands sent after that read.
     this.reads.flush();
     if (driver.leads) this.backlog.update(driver.last.index, driver.commit);
-    this.admission.turn();
-    this.proposals.turn(driver.proposing || !mayAppend);
-    this.forwarding.turn();
+    this.admission.endTurn();
+    this.proposals.endTurn(driver.proposing || !mayAppend);
+    this.forwarding.endTurn();
     // A follower's engine has no end-of-turn work.
     if (driver.leads) driver.step({ type: 'turn-end' });
     // Defer the housekeeping until the commands are on their way to the disk and the followers.
@@ -378,52 +390,52 @@ export class GroupRuntime implements GroupComponents, CurrentGroupState {
 
   #poll(replica: Replica): void {
     const { health, sync, nodeState } = this;
-    if (!health.over) replica.applyDeferred();
+    if (!health.isEnded) replica.applyDeferred();
     // Check again, because applying can fail.
-    if (health.over) return;
+    if (health.isEnded) return;
     const { driver } = replica;
-    this.ended.report();
+    this.callMetrics.report();
     sync?.committed(nodeState.position('committed'));
     sync?.turn();
     replica.poll();
-    driver.arm();
-    if (health.answers && !nodeState.online) nodeState.catchUp(driver.view);
+    driver.armTimer();
+    if (health.isReadable && !nodeState.online) nodeState.goOnlineIfCaughtUp(driver.view);
     if (nodeState.online) this.membership.readiness.update();
-    this.age.note(driver.fresh, this.applied().index);
-    if (this.events.hasListeners) this.#news.update(driver.view, this.sync?.status() ?? null);
-    else this.#news.forget();
+    this.staleness.recordBound(driver.stalenessBound, this.applied().index);
+    if (this.events.hasListeners) this.#viewEvents.update(driver.view, this.sync?.status() ?? null);
+    else this.#viewEvents.dropBaseline();
   }
 
   // Starting the replica
 
   #begin(genesisEntry: GenesisEntry): void {
-    lastStampOf(this.options.log, this.#restored, genesisEntry, (error, stamp) => {
+    readLastStamp(this.options.log, this.#restored, genesisEntry, (error, stamp) => {
       if (error !== null) this.fail(error);
-      else if (!this.health.over) this.#engage(genesisEntry, stamp);
+      else if (!this.health.isEnded) this.#startReplica(genesisEntry, stamp);
     });
   }
 
-  #engage(genesisEntry: GenesisEntry, lastStamp: number): void {
+  #startReplica(genesisEntry: GenesisEntry, lastStamp: number): void {
     const { bonds, nodeState, options } = this;
     const restored = this.#restored;
     this.#restored = { type: 'log' };
     const replica = new Replica(this, genesisEntry, restored, lastStamp);
     this.replica = replica;
     try {
-      this.sync = new SyncHost(options.sync, syncPortOf(this, replica), { namedBy: options.namedBy });
+      this.sync = new SyncHost(options.sync, createSyncPort(this, replica), { namedBy: options.namedBy });
     } catch (error) {
-      this.fail(cannotBegin(error));
+      this.fail(strategyStartFailed(error));
       return;
     }
     for (const { id } of bonds.byId) this.sync.bonded(id);
-    nodeState.plays(this.role, replica.driver.term);
-    nodeState.moved('log', options.log.last);
+    nodeState.setRole(this.role, replica.driver.term);
+    nodeState.setPosition('log', options.log.last);
     this.ownCluster.foreignPeers.begin();
-    this.marks.begin(genesisEntry.entry);
+    this.generations.begin(genesisEntry.entry);
     bonds.reportAll((bonded) => replica.driver.step(bonded));
     replica.begin(restored);
     this.membership.begin();
-    this.ownCluster.configured();
+    this.ownCluster.onConfiguration();
     this.wake();
   }
 }

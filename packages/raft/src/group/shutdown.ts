@@ -2,21 +2,21 @@ import type { Cursor, Index, SmaltiError } from '@smalti/core';
 import { diagnosticsOf } from '@smalti/core/internal';
 import {
   closed,
-  type Distrust,
-  distrusted,
   machineFailed,
+  type QuarantineReason,
+  quarantinedError,
   removed,
   stopped,
   wasRemoved,
 } from '../api/errors.ts';
-import type { Explain } from '../calls/commands.ts';
-import type { GroupComponents, GroupEndings } from './components.ts';
+import type { CreateCallerError } from '../calls/commands.ts';
+import type { GroupComponents, GroupShutdown } from './components.ts';
 
 /** The interval at which a closing leader checks for a successor, in milliseconds. */
 const POLL_INTERVAL_MS = 10;
 
 /** Handles closing, removal, fatal errors and quarantine of a group on this node, and fails pending calls with the reason. */
-export class Endings implements GroupEndings {
+export class Shutdown implements GroupShutdown {
   readonly #group: GroupComponents;
   #closing: Promise<void> | null = null;
   #isRemoved = false;
@@ -49,7 +49,7 @@ export class Endings implements GroupEndings {
     };
     const finish = (): void => {
       health.close();
-      this.#end(closed);
+      this.#closeComponents(closed);
       this.#group.transportGroup?.close();
       events.close(closed('none'));
       checkpoints?.paging?.views.close();
@@ -58,7 +58,7 @@ export class Endings implements GroupEndings {
         else checkpoints.store.close((later) => closeMachine(error ?? later));
       });
     };
-    if (health.over) finish();
+    if (health.isEnded) finish();
     else this.#group.membership.departure.beforeClose(() => this.#stopLeading(finish));
     this.#group.wake();
     return this.#closing;
@@ -71,7 +71,7 @@ export class Endings implements GroupEndings {
   #stopLeading(then: () => void): void {
     const { self, health, nodeState, consensus, platform, options, membership } = this.#group;
     const { clock } = platform;
-    if (health.over || !consensus.leads || consensus.transfer(membership.successor()) !== null) {
+    if (health.isEnded || !consensus.leads || consensus.transfer(membership.successor()) !== null) {
       then();
       return;
     }
@@ -79,7 +79,7 @@ export class Endings implements GroupEndings {
     const poll = (): void => {
       const { leaderKey } = nodeState;
       const isDone = leaderKey !== null && leaderKey !== self;
-      if (isDone || health.over || clock.now() >= until) then();
+      if (isDone || health.isEnded || clock.now() >= until) then();
       else clock.setTimer(POLL_INTERVAL_MS, poll);
     };
     poll();
@@ -87,16 +87,16 @@ export class Endings implements GroupEndings {
 
   leave(at: Index): void {
     const { health, events, platform } = this.#group;
-    if (health.over) return;
+    if (health.isEnded) return;
     this.#isRemoved = true;
     const isIntended = this.#group.membership.removed(at);
     // If this node left the group as part of `close()`, the group ends as closed rather than as removed.
     if (isIntended && this.#closing !== null) return;
     const why = removed(at, isIntended);
-    health.leave(why);
+    health.recordRemoval(why);
     platform.logger[isIntended ? 'info' : 'warn'](why.message, { code: why.code, index: at });
-    this.#end((outcome, id) => wasRemoved(why, outcome, id));
-    this.#depart();
+    this.#closeComponents((outcome, id) => wasRemoved(why, outcome, id));
+    this.#disconnect();
     events.emit({ type: 'removed', error: why });
     events.close(why);
   }
@@ -104,11 +104,11 @@ export class Endings implements GroupEndings {
   /** Stops the group permanently after a fatal error. */
   fail(error: SmaltiError): void {
     const { health, events, platform, options } = this.#group;
-    if (health.over) return;
+    if (health.isEnded) return;
     health.stop(error);
     platform.logger.error(error.message, { code: error.code, ...error.details });
-    this.#end((outcome, id) => stopped(error, outcome, id));
-    this.#depart();
+    this.#closeComponents((outcome, id) => stopped(error, outcome, id));
+    this.#disconnect();
     events.emit({ type: 'stopped', error });
     events.close(stopped(error, 'none'));
     options.onFault(error);
@@ -132,18 +132,18 @@ export class Endings implements GroupEndings {
     this.#group.wake();
   }
 
-  quarantine(distrust: Distrust | null): void {
+  quarantine(quarantineReason: QuarantineReason | null): void {
     const { health, nodeState, reads, commands, platform, replica } = this.#group;
     const { logger } = platform;
-    health.quarantine(distrust);
-    if (distrust === null) {
+    health.quarantine(quarantineReason);
+    if (quarantineReason === null) {
       logger.warn('the state of this node matches the majority again');
       replica?.driver.step({ type: 'recovered' });
     } else {
-      const why = distrusted(distrust, 'none');
-      logger.error(why.message, { code: why.code, index: distrust.at.index });
-      reads.failAll(() => distrusted(distrust, 'none'));
-      commands.giveUpAll((outcome, id) => distrusted(distrust, outcome, id));
+      const why = quarantinedError(quarantineReason, 'none');
+      logger.error(why.message, { code: why.code, index: quarantineReason.at.index });
+      reads.failAll(() => quarantinedError(quarantineReason, 'none'));
+      commands.giveUpAll((outcome, id) => quarantinedError(quarantineReason, outcome, id));
       nodeState.setOnline(false);
       this.#stepDown('its state is not trusted');
     }
@@ -154,13 +154,13 @@ export class Endings implements GroupEndings {
     this.#group.replica?.driver.step({ type: 'step-down', reason, lasting: true });
   }
 
-  #depart(): void {
+  #disconnect(): void {
     const { transportGroup, nodeState } = this.#group;
     transportGroup?.close();
-    nodeState.follow(null, nodeState.term);
+    nodeState.setLeader(null, nodeState.term);
   }
 
-  #end(explain: Explain): void {
+  #closeComponents(explain: CreateCallerError): void {
     const { sync, membership, replica, retry, admission, reads, commands } = this.#group;
     const why = (): SmaltiError => explain('none', null);
     sync?.close();

@@ -9,7 +9,7 @@ import {
   SmaltiError,
   versionsOf,
 } from '@smalti/core';
-import { distrusted } from '../api/errors.ts';
+import { quarantinedError } from '../api/errors.ts';
 import type { MemoryUse } from '../api/memory.ts';
 import type { MachineFailureStatus } from '../api/skips.ts';
 import type { GroupStatus, MemberStatus } from '../api/status.ts';
@@ -18,13 +18,13 @@ import type { EngineView } from '../engine/view.ts';
 import { describeStall } from '../status/stall-detector.ts';
 import type { GroupComponents } from './components.ts';
 
-export function statusOf(group: GroupComponents): GroupStatus {
+export function collectStatus(group: GroupComponents): GroupStatus {
   const { self, options, health, commands, reads, bonds, memory, ownCluster, replica, sync } = group;
   const { log, boot, machine, platform } = options;
   const view = group.consensus.view;
   const machineFailure = replica?.skips.failure ?? null;
   // A stopped or removed node reports no leader, whatever its last state was.
-  const isOver = health.fault !== null || health.left !== null;
+  const isOver = health.fault !== null || health.removalError !== null;
   const leader = view === null || isOver ? null : view.leader;
   const versionBlockers = (replica?.versionBlockers() ?? []).map(memberId);
   const settingsBlockers = group.membership.settingsBlockers().map(memberId);
@@ -48,20 +48,20 @@ export function statusOf(group: GroupComponents): GroupStatus {
             view,
             self,
             (key) => bonds.get(key) !== undefined,
-            (key) => !health.over && replica?.stalls.has(key) === true,
+            (key) => !health.isEnded && replica?.stalls.has(key) === true,
             (key) => memory.useOf(key),
             platform.clock.now(),
           ),
     bonds: bonds.peers.map(({ id, incarnation, boot, address }) => ({ id, incarnation, boot, address })),
-    founding: ownCluster.founding,
+    founding: ownCluster.bootstrapStatus,
     refusals: bonds.refusals,
     voter: view !== null && isVoter(view.configuration, self),
-    removed: group.endings.isRemoved,
+    removed: group.shutdown.isRemoved,
     targetVoters: view?.configuration.extension?.targetVoters ?? null,
     ...(settingsBlockers.length === 0 ? {} : { settingsBlockedBy: settingsBlockers }),
     unsafe: group.nodeState.online ? group.membership.readiness.reason : null,
-    trouble: troubleOf(group, machineFailure),
-    stall: health.over ? null : (replica?.detector.stall ?? null),
+    trouble: describeTrouble(group, machineFailure),
+    stall: health.isEnded ? null : (replica?.stallDetector.stall ?? null),
     doubt: view?.doubt ?? log.hardState.doubt,
     ageMs: group.ageMs(),
     clock: replica?.driver.clock ?? { groupTime: null, aheadMs: null },
@@ -69,7 +69,7 @@ export function statusOf(group: GroupComponents): GroupStatus {
     sync: sync?.status() ?? null,
     checkpoints: replica?.checkpoints?.status() ?? null,
     machineVersion: {
-      inForce: replica?.applier.version.now ?? 1,
+      inForce: replica?.applier.version.current ?? 1,
       newest: versionsOf(machine).newest,
       ...(versionBlockers.length === 0 ? {} : { blockedBy: versionBlockers }),
     },
@@ -78,47 +78,50 @@ export function statusOf(group: GroupComponents): GroupStatus {
   };
 }
 
-function troubleOf(group: GroupComponents, machineFailure: MachineFailureStatus | null): string | null {
+function describeTrouble(group: GroupComponents, machineFailure: MachineFailureStatus | null): string | null {
   const { health, ownCluster } = group;
   const { view } = group.consensus;
   if (health.fault !== null) return health.fault.message;
-  if (health.left !== null) return health.left.message;
+  if (health.removalError !== null) return health.removalError.message;
   const divergence =
     group.replica?.checkpoints?.divergenceAlarm ?? group.options.checkpoints?.saver?.alarm ?? null;
-  if (health.distrust !== null)
-    return [distrusted(health.distrust, 'none').message, ...(divergence === null ? [] : [divergence])].join(
-      '; ',
-    );
+  if (health.quarantineReason !== null)
+    return [
+      quarantinedError(health.quarantineReason, 'none').message,
+      ...(divergence === null ? [] : [divergence]),
+    ].join('; ');
   if (health.machineFailed) {
-    const uncounted = uncountedText(group);
-    const failed = failureText(group, machineFailure, uncounted === null);
+    const uncounted = describeNonMembership(group);
+    const failed = describeMachineFailure(group, machineFailure, uncounted === null);
     return uncounted === null ? failed : `${uncounted}; and ${failed}`;
   }
-  if (view === null) return `blank: ${ownCluster.founding?.why ?? unmetText(group.options)}`;
+  if (view === null) return `blank: ${ownCluster.bootstrapStatus?.why ?? describeJoinWait(group.options)}`;
   const { suspension, alarm } = ownCluster.foreignPeers;
   if (suspension !== null) return suspension;
-  if (view.full) return 'the disk is full';
+  if (view.isDiskFull) return 'the disk is full';
   const failure = group.sync?.status().failure ?? null;
   if (failure !== null) return `cannot catch up: ${failure.message}`;
-  const doubt = doubtOf(group);
-  const cause = doubt ?? uncountedText(group);
-  const { stall = null, checkpointWaitsFor = null } = health.over ? {} : (group.replica?.detector ?? {});
+  const doubt = describePossibleLogLoss(group);
+  const cause = doubt ?? describeNonMembership(group);
+  const { stall = null, checkpointWaitsFor = null } = health.isEnded
+    ? {}
+    : (group.replica?.stallDetector ?? {});
   if (stall !== null) return cause === null ? describeStall(stall) : `${cause}; ${describeStall(stall)}`;
   const uncompacted = checkpointWaitsFor && `its log is not compacted: it waits for ${checkpointWaitsFor}`;
   return cause ?? view.slowness ?? alarm ?? divergence ?? uncompacted;
 }
 
 /** Describes what an uninitialized node is waiting for, when the node will not bootstrap a cluster itself. */
-function unmetText({ joins, contacts, cluster }: GroupComponents['options']): string {
+function describeJoinWait({ mayJoin, joinAddresses, cluster }: GroupComponents['options']): string {
   const text = 'does not belong to a cluster yet';
-  const places = contacts.join(', ');
-  if (joins && places !== '') return `${text}: no member has responded at ${places}`;
+  const places = joinAddresses.join(', ');
+  if (mayJoin && places !== '') return `${text}: no member has responded at ${places}`;
   if (cluster === null) return text;
   return `${text}: it waits for a member of cluster ${cluster}; check that one with data is running and reachable, and that the id is current, because a restore changes it`;
 }
 
 /** Returns why this node is not counted as a member; null if it is one, or belongs to no cluster yet. */
-function uncountedText({ self, membership, consensus: { view } }: GroupComponents): string | null {
+function describeNonMembership({ self, membership, consensus: { view } }: GroupComponents): string | null {
   if (view === null) return null;
   const named = membersOf(view.configuration).some((member) => keyOf(member) === self);
   if (named) return null;
@@ -131,8 +134,13 @@ function uncountedText({ self, membership, consensus: { view } }: GroupComponent
 }
 
 /** Describes the effect of this node's possible log loss (doubt), including the members that an election is waiting for. */
-function doubtOf({ self, consensus: { view }, bonds, marks }: GroupComponents): string | null {
-  const wentBack = marks.trouble;
+function describePossibleLogLoss({
+  self,
+  consensus: { view },
+  bonds,
+  generations,
+}: GroupComponents): string | null {
+  const wentBack = generations.rollbackWarning;
   const needed = view === null || view.leader !== null ? [] : view.neededInDoubt;
   const missing = needed.filter((key) => key !== self && bonds.get(key) === undefined);
   if (missing.length === 0) return wentBack;
@@ -141,7 +149,7 @@ function doubtOf({ self, consensus: { view }, bonds, marks }: GroupComponents): 
   return `${why}; its vote counts only in a unanimous election, and these voters are missing: ${names}`;
 }
 
-function failureText(
+function describeMachineFailure(
   { health, options: { log } }: GroupComponents,
   failure: MachineFailureStatus | null,
   isMember: boolean,

@@ -8,7 +8,7 @@ import type { GroupComponents, ReplicaComponents } from './components.ts';
 const ENVELOPE_BYTES = 256;
 
 /** Builds the port through which the sync host uses an initialized group. */
-export function syncPortOf(group: GroupComponents, replica: ReplicaComponents): SyncPort {
+export function createSyncPort(group: GroupComponents, replica: ReplicaComponents): SyncPort {
   const { driver, installer, applier, genesisEntry } = replica;
   const { options, bonds, wire, nodeState, commands, health } = group;
   const { machine, log, network, identity, timing, transport, checkpoints } = options;
@@ -17,12 +17,12 @@ export function syncPortOf(group: GroupComponents, replica: ReplicaComponents): 
     wake: () => group.wake(),
     fail: (error) => group.fail(error),
     machine: guardedMachine(machine),
-    machineVersion: () => applier.version.now,
-    log: viewOf(log),
+    machineVersion: () => applier.version.current,
+    log: createLogView(log),
     snapshots: checkpoints?.store ?? null,
-    cutsLog: checkpoints?.cutsLog ?? false,
+    compactsLog: checkpoints?.compactsLog ?? false,
     logBytesAfter: (index) => replica.checkpoints?.logBytesAfter(index) ?? null,
-    diverged: () => health.distrust?.damage === null,
+    diverged: () => health.quarantineReason?.damage === null,
     framer: genesisEntry.framer,
     localId: identity.node,
     groupId: genesisEntry.genesis.group,
@@ -43,25 +43,25 @@ export function syncPortOf(group: GroupComponents, replica: ReplicaComponents): 
     bonds: () => bonds.byId,
     isMember: (peer) => membersOf(driver.configuration).some(({ id }) => id === peer),
     send: (to, envelope, role) => {
-      const bond = bonds.of(to);
-      return bond !== undefined && group.syncChannels.of(bond).send(envelope, role === 'provider');
+      const bond = bonds.latestWithId(to);
+      return bond !== undefined && group.syncChannels.forBond(bond).send(envelope, role === 'provider');
     },
     offer: (to, offers, ask) => {
       const codecs = group.platform.compressor?.codecs.join(' ');
-      const bond = bonds.of(to);
+      const bond = bonds.latestWithId(to);
       if (bond !== undefined)
         wire.sendControl(bond, { type: 'sync-offers', offers, ask, ...(codecs && { codecs }) });
     },
     holdsLog: () => group.slowCommands?.holdsLog === true,
     propose: (drafts) => void group.propose(drafts),
     commandDraft: (command) => {
-      const payload = commands.stray(machine.commands.encode(command));
+      const payload = commands.encodeUntracked(machine.commands.encode(command));
       return { kind: EntryKind.command, payload };
     },
   };
 }
 
-function viewOf(log: GroupLog): LogView {
+function createLogView(log: GroupLog): LogView {
   return {
     get base() {
       return log.base;

@@ -27,12 +27,12 @@ export function checkVersions(machine: AnyStateMachine): void {
  * The active state machine version at the applied index. It is replicated state, determined only by the starting checkpoint and the
  * applied entries.
  */
-export class VersionInForce {
-  readonly known: KnownVersions;
-  now = 1;
+export class ActiveVersion {
+  readonly supported: KnownVersions;
+  current = 1;
 
   constructor(machine: AnyStateMachine) {
-    this.known = versionsOf(machine);
+    this.supported = versionsOf(machine);
   }
 
   /**
@@ -42,8 +42,8 @@ export class VersionInForce {
   refuse(): never {
     throw new SmaltiError(
       'MACHINE_FAILED',
-      `the group runs version ${this.now} of the state machine, but this node supports ${this.#span()}: use a ` +
-        `program that supports ${this.now}`,
+      `the group runs version ${this.current} of the state machine, but this node supports ${this.#describeSupportedRange()}: use a ` +
+        `program that supports ${this.current}`,
     );
   }
 
@@ -54,29 +54,29 @@ export class VersionInForce {
    * differently from other replicas.
    */
   applied(entry: Entry): void {
-    const version = versionOf(entry);
-    if (version <= this.now) return;
-    if (version > this.known.newest) {
+    const version = decodeVersion(entry);
+    if (version <= this.current) return;
+    if (version > this.supported.newest) {
       throw new SmaltiError(
         'MACHINE_FAILED',
-        `entry ${entry.index} activates version ${version} of the state machine, but this node supports ${this.#span()}: upgrade this node`,
+        `entry ${entry.index} activates version ${version} of the state machine, but this node supports ${this.#describeSupportedRange()}: upgrade this node`,
       );
     }
-    this.now = version;
+    this.current = version;
   }
 
   /** Takes the active version from an installed checkpoint. */
   installed(version: number): void {
-    this.now = version;
+    this.current = version;
   }
 
-  #span(): string {
-    const { oldest, newest } = this.known;
+  #describeSupportedRange(): string {
+    const { oldest, newest } = this.supported;
     return oldest === newest ? `only ${newest}` : `${oldest} to ${newest}`;
   }
 }
 
-function versionOf(entry: Entry): number {
+function decodeVersion(entry: Entry): number {
   try {
     const payload = payloadOf(entry);
     return entry.kind === EntryKind.genesis

@@ -33,15 +33,15 @@ import {
 } from '@smalti/core';
 import type { Platform } from '../api/options.ts';
 import type { Driver } from '../driver/driver.ts';
-import { leadIn } from '../engine/time/calendar.ts';
-import { jumpIn } from '../engine/time/time-jumps.ts';
-import { VersionInForce } from './active-version.ts';
+import { decodeCalendarLead } from '../engine/time/calendar.ts';
+import { decodeTimeJump } from '../engine/time/time-jumps.ts';
+import { ActiveVersion } from './active-version.ts';
 import type { InstallableState } from './machine-calls.ts';
-import { applyAll, discard, installChecked } from './machine-calls.ts';
+import { applyAll, discardState, installChecked } from './machine-calls.ts';
 import type { CommandResult, PendingCommands, PendingRequest } from './pending-commands.ts';
 import { lookUpResult, resultOfVerdict } from './pending-commands.ts';
-import { resultsFor } from './result-copies.ts';
-import { type Part, RunAssembly } from './run-assembly.ts';
+import { copyResults } from './result-copies.ts';
+import { RunAssembly, type RunPart } from './run-assembly.ts';
 import type { SkipAt, SkipsInLog } from './skips-in-log.ts';
 import type { Watches } from './watches.ts';
 
@@ -79,14 +79,14 @@ export interface ApplierDeps {
   readonly skipsInLog: SkipsInLog;
   readonly platform: Pick<Platform, 'clock' | 'scheduler' | 'logger'>;
   /** Provides the committed entries that are in memory. */
-  readonly driver: Pick<Driver, 'recent'>;
+  readonly driver: Pick<Driver, 'entriesInMemory'>;
   readonly log: Pick<GroupLog, 'read'>;
   /** Called when a sync strategy's entry is applied. Such an entry does not change the state machine. */
-  fed(payload: Uint8Array, at: Cursor): void;
+  onSyncEntryApplied(payload: Uint8Array, at: Cursor): void;
   /** Present with paging. After it has returned false, nothing is applied until the next call of `advance` or `resume`. */
   readonly mayApply?: () => boolean;
   /** Called right after an entry is applied, before the next one. */
-  passed(entry: Entry): void;
+  onEntryApplied(entry: Entry): void;
   /** Called after a batch of entries has been applied. */
   applied(at: Cursor): void;
   /** Called when the state machine has thrown. Nothing more is applied on this node. */
@@ -98,14 +98,14 @@ export interface ApplierDeps {
 /** Applies each committed entry once, in order. The applier, and not the state machine, tracks the applied index. */
 export class Applier {
   /** The active state machine version at the applied index. */
-  readonly version: VersionInForce;
+  readonly version: ActiveVersion;
   readonly #deps: ApplierDeps;
   readonly #machine: AnyCheckedMachine;
-  readonly #waiting: PendingCommands;
+  readonly #pendingCommands: PendingCommands;
   readonly #skipsInLog: SkipsInLog;
   readonly #watches: Watches;
   readonly #clock: Clock;
-  #at: Cursor;
+  #lastApplied: Cursor;
   #sessions: SessionTable;
   #target: Index;
   #busy = false;
@@ -113,26 +113,26 @@ export class Applier {
   readonly #runs = new RunAssembly();
   #paused = false;
   /** Counts pauses, so that callbacks scheduled before a pause are ignored. */
-  #pause = 0;
+  #pauseCount = 0;
   #failure: MachineFailure | null = null;
 
   constructor(deps: ApplierDeps) {
     const { machine, from = { at: ORIGIN, sessions: new SessionTable() } } = deps;
     this.#deps = deps;
     this.#machine = machine;
-    this.#waiting = deps.commands;
+    this.#pendingCommands = deps.commands;
     this.#skipsInLog = deps.skipsInLog;
     this.#watches = deps.watches;
     this.#clock = deps.platform.clock;
-    this.version = new VersionInForce(machine);
-    this.#at = from.at;
+    this.version = new ActiveVersion(machine);
+    this.#lastApplied = from.at;
     this.#sessions = from.sessions;
     this.#target = from.at.index;
     deps.skipsInLog.appliesFrom(from.at.index);
   }
 
   get at(): Cursor {
-    return this.#at;
+    return this.#lastApplied;
   }
 
   /** The client session table at the applied index. */
@@ -156,7 +156,7 @@ export class Applier {
   /** Applies entries up to `target`, which must be committed. */
   advance(target: Index): void {
     if (target > this.#target) this.#target = target;
-    if (!this.#busy) this.#slice();
+    if (!this.#busy) this.#applySlice();
   }
 
   stop(): void {
@@ -169,7 +169,7 @@ export class Applier {
    *
    * @param command the entry whose command has caused the error.
    */
-  fail(error: unknown, at = this.#at, command: EntryName | null = null): void {
+  fail(error: unknown, at = this.#lastApplied, command: EntryName | null = null): void {
     if (this.#stopped || /* mark: damage-is-no-failure */ this.#machine.isDamaged) return;
     this.#failure = { at, command };
     this.stop();
@@ -178,7 +178,7 @@ export class Applier {
 
   /** Nothing more is applied until {@link resume}. */
   pause(): void {
-    this.#pause += 1;
+    this.#pauseCount += 1;
     this.#paused = true;
     this.#busy = true;
   }
@@ -201,7 +201,7 @@ export class Applier {
     const { root, sessions } = state;
     const { at } = state.anchor;
     if (this.#stopped) {
-      discard(state);
+      discardState(state);
       return true;
     }
     try {
@@ -210,56 +210,58 @@ export class Applier {
       this.fail(error, at);
       return this.#stopped;
     }
-    this.#at = at;
+    this.#lastApplied = at;
     this.#skipsInLog.appliesFrom(at.index);
     this.#sessions = sessions;
     this.version.installed(root?.machine.version ?? 1);
     this.#target = Math.max(this.#target, at.index) as Index;
     this.#runs.clear();
-    this.#waiting.skipped(at, (key, sequence) => lookUpResult(sessions, key, sequence, machine.results));
+    this.#pendingCommands.onCheckpointInstalled(at, (key, sequence) =>
+      lookUpResult(sessions, key, sequence, machine.results),
+    );
     this.#watches.installed(at);
     this.#deps.applied(at);
     return true;
   }
 
-  #slice(): void {
+  #applySlice(): void {
     const began = this.#clock.now();
-    if (!this.#skipsInLog.complete) return;
-    while (!this.#stopped && !this.#paused && this.#at.index < this.#target) {
+    if (!this.#skipsInLog.isSearchComplete) return;
+    while (!this.#stopped && !this.#paused && this.#lastApplied.index < this.#target) {
       if (this.#deps.mayApply?.() === false) return;
-      const first = (this.#at.index + 1) as Index;
-      const entries = this.#deps.driver.recent(first, this.#target, READ_BYTES);
+      const first = (this.#lastApplied.index + 1) as Index;
+      const entries = this.#deps.driver.entriesInMemory(first, this.#target, READ_BYTES);
       if (entries === null || entries.length === 0) {
-        this.#fetch(first);
+        this.#readFromLog(first);
         return;
       }
       if (!this.#applyAll(entries, false)) return;
-      if (this.#clock.now() - began > SLICE_MS && this.#at.index < this.#target) {
-        this.#later();
+      if (this.#clock.now() - began > SLICE_MS && this.#lastApplied.index < this.#target) {
+        this.#continueNextTurn();
         return;
       }
     }
   }
 
-  #later(): void {
-    const pause = this.#pause;
+  #continueNextTurn(): void {
+    const pause = this.#pauseCount;
     this.#busy = true;
     this.#deps.platform.scheduler.nextTurn(() => {
-      if (pause === this.#pause) this.#resume();
+      if (pause === this.#pauseCount) this.#resume();
     });
   }
 
   #resume(): void {
     this.#busy = false;
-    this.#slice();
+    this.#applySlice();
   }
 
-  #fetch(first: Index): void {
-    const pause = this.#pause;
+  #readFromLog(first: Index): void {
+    const pause = this.#pauseCount;
     this.#busy = true;
     this.#deps.log.read(first, this.#target, READ_BYTES, (error, entries) => {
       if (error !== null) return this.#deps.fault(error);
-      if (this.#stopped || pause !== this.#pause) return;
+      if (this.#stopped || pause !== this.#pauseCount) return;
       if (entries.length === 0) {
         this.stop();
         const text = `entry ${first} is committed, but missing from the store`;
@@ -267,8 +269,8 @@ export class Applier {
         return;
       }
       const goesOn = this.#applyAll(entries, true);
-      if (pause !== this.#pause) return;
-      if (goesOn) this.#later();
+      if (pause !== this.#pauseCount) return;
+      if (goesOn) this.#continueNextTurn();
       else this.#busy = false;
     });
   }
@@ -282,7 +284,7 @@ export class Applier {
     const goesOn = this.#applyEach(entries, read);
     /* mark: batch-ends-before-yield */ this.#machine.finishBatch();
     if (this.#stopped) return false;
-    this.#deps.applied(this.#at);
+    this.#deps.applied(this.#lastApplied);
     return goesOn;
   }
 
@@ -290,8 +292,8 @@ export class Applier {
     const end = this.#clock.now() + MAX_BATCH_MS;
     for (const entry of entries) {
       if (this.#deps.mayApply?.() === false || this.#stopped) return false;
-      if (entry.index !== this.#at.index + 1)
-        violated(`entry ${entry.index} is applied after ${this.#at.index}`);
+      if (entry.index !== this.#lastApplied.index + 1)
+        violated(`entry ${entry.index} is applied after ${this.#lastApplied.index}`);
       if (read && !this.#deps.framer.verify(entry)) {
         this.stop();
         const text = `entry ${entry.index} is corrupt on disk: checksum mismatch`;
@@ -301,11 +303,12 @@ export class Applier {
       const skip =
         this.#skipsInLog.hasSkips && entry.kind === EntryKind.command ? this.#skipsInLog.find(entry) : null;
       if (skip === 'wait' || !this.#applyOne(entry, skip)) return false;
-      if (this.#at.index !== entry.index) this.#at = { index: entry.index, term: entry.term };
-      const at = this.#at;
-      this.#deps.passed(entry);
-      if (entry.term !== this.#waiting.term) this.#waiting.passed(at);
-      if (entry.index >= this.#watches.next) this.#watches.reached(at);
+      if (this.#lastApplied.index !== entry.index)
+        this.#lastApplied = { index: entry.index, term: entry.term };
+      const at = this.#lastApplied;
+      this.#deps.onEntryApplied(entry);
+      if (entry.term !== this.#pendingCommands.term) this.#pendingCommands.onTermApplied(at);
+      if (entry.index >= this.#watches.lowestIndex) this.#watches.reached(at);
       if (this.#clock.now() > end) break;
     }
     return true;
@@ -313,26 +316,26 @@ export class Applier {
 
   /** False if applying has to stop before this entry. */
   #applyOne(entry: Entry, skip: SkipAt | null): boolean {
-    if (skip !== null) this.#skipsInLog.passOver(entry.index);
+    if (skip !== null) this.#skipsInLog.recordSkipped(entry.index);
     if (entry.kind === EntryKind.command) return this.#applyEnvelope(entry, skip);
-    this.#interrupt(null, entry);
+    this.#discardInterruptedRun(null, entry);
     if (entry.kind === EntryKind.sync) {
       // The strategy gets a snapshot, and can read the state machine itself.
       this.#machine.finishBatch();
       if (this.#stopped) return false;
-      this.#deps.fed(payloadOf(entry), { index: entry.index, term: entry.term });
+      this.#deps.onSyncEntryApplied(payloadOf(entry), { index: entry.index, term: entry.term });
     }
-    if (entry.kind === EntryKind.tick) return this.#attempt(entry, () => this.#tick(entry));
+    if (entry.kind === EntryKind.tick) return this.#runOrFail(entry, () => this.#applyTick(entry));
     if (entry.kind === EntryKind.version || entry.kind === EntryKind.genesis)
-      return this.#attempt(entry, () => this.version.applied(entry));
+      return this.#runOrFail(entry, () => this.version.applied(entry));
     if (entry.kind === EntryKind.skip)
-      return this.#attempt(entry, () => this.#skipsInLog.checkPassedOver(entry));
+      return this.#runOrFail(entry, () => this.#skipsInLog.checkSkipped(entry));
     if (isKnownKind(entry.kind)) return true;
     const text = `entry ${entry.index} has unknown kind ${entry.kind}: upgrade this node`;
     return this.#fail(new SmaltiError('MACHINE_FAILED', text), entry);
   }
 
-  #attempt(entry: Entry, work: () => void): boolean {
+  #runOrFail(entry: Entry, work: () => void): boolean {
     try {
       work();
       return true;
@@ -341,10 +344,10 @@ export class Applier {
     }
   }
 
-  #tick(entry: Entry): void {
-    const context = this.contextOf(entry.index, entry);
+  #applyTick(entry: Entry): void {
+    const context = this.createContext(entry.index, entry);
     const payload = payloadOf(entry);
-    const [jumpMs, leadMs] = [jumpIn(payload), leadIn(payload)];
+    const [jumpMs, leadMs] = [decodeTimeJump(payload), decodeCalendarLead(payload)];
     if (jumpMs > 0) this.#machine.timeJumped?.(jumpMs, context);
     if (leadMs !== null) this.#machine.setCalendarLead?.(leadMs, context);
     this.#machine.tick?.(context);
@@ -358,30 +361,30 @@ export class Applier {
       return this.#fail(error, entry);
     }
     const part = 'of' in envelope ? envelope : null;
-    if (this.#runs.hasBegun) this.#interrupt(part, entry);
+    if (this.#runs.hasBegun) this.#discardInterruptedRun(part, entry);
     if (part !== null) {
       const run = part.of === 1 ? [part] : this.#runs.add(part, entry);
       return run === null || this.#applyRun(run, part, entry, skip);
     }
-    if (envelope.type === 'fill') this.#fill(envelope, entry);
+    if (envelope.type === 'fill') this.#consumeSequence(envelope, entry);
     else if (envelope.type === 'close') {
       this.#sessions.close(envelope.session, entry.stamp);
-      this.#waiting.closed(envelope.session);
+      this.#pendingCommands.onSessionClosed(envelope.session);
     }
     return true;
   }
 
   /** Discards an unfinished atomic run if this entry does not continue it. Every replica does the same. */
-  #interrupt(part: Part | null, entry: Entry): void {
+  #discardInterruptedRun(part: RunPart | null, entry: Entry): void {
     const interrupted = this.#runs.interrupt(part, entry);
     if (interrupted === null) return;
     const { first, at } = interrupted;
-    if (first.type === 'plain' && first.origin === this.#waiting.origin) {
-      this.#waiting.interrupted(first.request, at);
+    if (first.type === 'plain' && first.origin === this.#pendingCommands.origin) {
+      this.#pendingCommands.onRunInterrupted(first.request, at);
     }
   }
 
-  #fill(fill: SessionFill, entry: Entry): void {
+  #consumeSequence(fill: SessionFill, entry: Entry): void {
     const verdict = this.#sessions.take(fill, entry.index, entry.stamp);
     const { session, sequence } = fill;
     if (verdict.type !== 'next' && verdict.type !== 'open') {
@@ -391,21 +394,21 @@ export class Applier {
     if (verdict.type === 'next') {
       this.#sessions.answer(session, { last: entry.index, term: entry.term, bytes: NO_RESULTS });
     }
-    this.#waiting.settled(session, sequence, { type: 'filled' });
+    this.#pendingCommands.settleSequence(session, sequence, { type: 'filled' });
   }
 
   /** Settles local requests for an entry that is not applied, with the reason or the stored result. */
   #settleUnapplied(place: SessionPlace, verdict: SessionVerdict): void {
     const { session, sequence } = place;
-    if (verdict.type === 'unknown') this.#waiting.unknown(place);
+    if (verdict.type === 'unknown') this.#pendingCommands.onUnknownSession(place);
     // Decode a stored result only if a caller is waiting for it.
-    else if (verdict.type !== 'replied' || this.#waiting.find(session, sequence) !== undefined) {
+    else if (verdict.type !== 'replied' || this.#pendingCommands.find(session, sequence) !== undefined) {
       const result = resultOfVerdict(verdict, this.#machine.results);
-      if (result !== null) this.#waiting.settled(session, sequence, result);
+      if (result !== null) this.#pendingCommands.settleSequence(session, sequence, result);
     }
   }
 
-  #applyRun(run: readonly Part[], first: Part, last: Entry, skip: SkipAt | null): boolean {
+  #applyRun(run: readonly RunPart[], first: RunPart, last: Entry, skip: SkipAt | null): boolean {
     if (first.type === 'command') {
       const verdict = this.#sessions.take(first, last.index, last.stamp);
       if (verdict.type !== 'next') {
@@ -413,37 +416,37 @@ export class Applier {
         return true;
       }
     }
-    const own = this.#ownOf(first);
-    own?.calls?.runBefore(own.readsBefore);
+    const own = this.#findLocalRequest(first);
+    own?.calls?.answerReadsBefore(own.readsBefore);
     // The position must be updated before callers are notified, because a callback may query the state machine.
     const at = { index: last.index, term: last.term };
     let results: readonly unknown[];
     // An unsupported machine version is not the command's fault, so the command must not become skippable.
     let begun = false;
     try {
-      const contexts = this.#contextsOf(run.length, last);
+      const contexts = this.#createContexts(run.length, last);
       begun = true;
       results =
         skip === null
-          ? applyAll(this.#machine, this.#commandsIn(run), contexts)
-          : run.map(() => skipped(skip));
+          ? applyAll(this.#machine, this.#decodeCommands(run), contexts)
+          : run.map(() => skippedResult(skip));
     } catch (error) {
       return this.#fail(error, last, begun ? nameOfEntry(last) : null);
     }
-    this.#at = at;
+    this.#lastApplied = at;
     if (first.type === 'command') {
-      const result = this.#answer(first, at, results, own !== undefined);
+      const result = this.#storeResults(first, at, results, own !== undefined);
       // The result codec can read a view too.
       if (this.#machine.isDamaged) return false;
-      this.#waiting.settled(first.session, first.sequence, result);
+      this.#pendingCommands.settleSequence(first.session, first.sequence, result);
     } else if (own !== undefined) {
-      this.#waiting.appliedFed(own, at);
+      this.#pendingCommands.onFeedApplied(own, at);
     }
     return true;
   }
 
   /** Stores the results in the session, and returns them for local callers. An error in the result codec does not stop the replica. */
-  #answer(
+  #storeResults(
     { session }: SessionPlace,
     at: Cursor,
     results: readonly unknown[],
@@ -453,7 +456,7 @@ export class Applier {
     let result: CommandResult = { type: 'applied', at, results };
     try {
       bytes = encodeResults(results, this.#machine.results);
-      if (isAwaited) result = { type: 'applied', at, results: resultsFor(this.#machine, results, bytes) };
+      if (isAwaited) result = { type: 'applied', at, results: copyResults(this.#machine, results, bytes) };
     } catch (cause) {
       result = { type: 'unreadable', cause };
     }
@@ -461,21 +464,23 @@ export class Applier {
     return result;
   }
 
-  #ownOf(part: Part): PendingRequest | undefined {
-    if (part.type === 'command') return this.#waiting.find(part.session, part.sequence);
-    return part.origin === this.#waiting.origin ? this.#waiting.fed(part.request) : undefined;
+  #findLocalRequest(part: RunPart): PendingRequest | undefined {
+    if (part.type === 'command') return this.#pendingCommands.find(part.session, part.sequence);
+    return part.origin === this.#pendingCommands.origin
+      ? this.#pendingCommands.findFeedRequest(part.request)
+      : undefined;
   }
 
   // Most atomic runs have one command, and extra allocations would cost as much as applying that command.
 
-  #contextsOf(length: number, last: Entry): ApplyContext[] {
-    if (length === 1) return [this.contextOf(last.index, last)];
-    return Array.from({ length }, (_, i) => this.contextOf((last.index - length + 1 + i) as Index, last));
+  #createContexts(length: number, last: Entry): ApplyContext[] {
+    if (length === 1) return [this.createContext(last.index, last)];
+    return Array.from({ length }, (_, i) => this.createContext((last.index - length + 1 + i) as Index, last));
   }
 
-  #commandsIn(run: readonly Part[]): unknown[] {
+  #decodeCommands(run: readonly RunPart[]): unknown[] {
     const { commands } = this.#machine;
-    if (run.length === 1) return [decodeTrusted(commands, (run[0] as Part).command)];
+    if (run.length === 1) return [decodeTrusted(commands, (run[0] as RunPart).command)];
     return run.map(({ command }) => decodeTrusted(commands, command));
   }
 
@@ -483,10 +488,10 @@ export class Applier {
    * Returns the context in which a later, unapplied entry will be applied, assuming that the machine version does not change before that
    * entry.
    */
-  contextOf(index: Index, { term, stamp }: Pick<Entry, 'term' | 'stamp'>): ApplyContext {
+  createContext(index: Index, { term, stamp }: Pick<Entry, 'term' | 'stamp'>): ApplyContext {
     const { group, network } = this.#deps.names;
-    const { now: version, known } = this.version;
-    if (version < known.oldest) this.version.refuse();
+    const { current: version, supported } = this.version;
+    if (version < supported.oldest) this.version.refuse();
     return { at: { index, term }, time: stamp, group, network, version };
   }
 
@@ -497,7 +502,7 @@ export class Applier {
 }
 
 /** Returns the result of a skipped command, which is the same on every replica. */
-function skipped({ skip }: SkipAt): RejectCommand {
+function skippedResult({ skip }: SkipAt): RejectCommand {
   const text = `no replica applies the command, an operator said: ${skip.reason}`;
   return new RejectCommand(SKIPPED_REASON, text);
 }

@@ -17,9 +17,9 @@ import {
 } from '@smalti/core';
 import { callError, skipRefused } from '../api/errors.ts';
 import type { MachineFailureStatus, SkipOptions, SkippedCommand } from '../api/skips.ts';
-import { atOnce, waitFor } from '../api/wait-for.ts';
+import { resolveImmediately, waitFor } from '../api/wait-for.ts';
 import type { GroupContext } from '../context/context.ts';
-import type { Reports } from '../members/member-reports.ts';
+import type { MemberReports } from '../members/member-reports.ts';
 import type { MachineFailure } from './applier.ts';
 import type { SkipAt, SkipsInLog } from './skips-in-log.ts';
 
@@ -40,19 +40,19 @@ export class CommandSkipper {
   readonly #skipsInLog: SkipsInLog;
   readonly #context: SkipContext;
   readonly #applier: { readonly failure: MachineFailure | null };
-  readonly #reports: Pick<Reports, 'present'>;
+  readonly #reports: Pick<MemberReports, 'getCurrent'>;
   /** Called when a skip entry is committed. */
   readonly #onSkipped: (skipped: SkippedCommand) => void;
   readonly #waiters = new Set<Waiter>();
   /** The index of the last skip entry that was reported as committed. */
-  #shown = 0;
+  #lastReportedIndex = 0;
   #closed: SmaltiError | null = null;
 
   constructor(
     skipsInLog: SkipsInLog,
     context: SkipContext,
     applier: { readonly failure: MachineFailure | null },
-    reports: Pick<Reports, 'present'>,
+    reports: Pick<MemberReports, 'getCurrent'>,
     onSkipped: (skipped: SkippedCommand) => void,
   ) {
     this.#skipsInLog = skipsInLog;
@@ -67,12 +67,12 @@ export class CommandSkipper {
    * yet, and could apply the command. So the leader confirms no follower's reads until the skip entry is committed.
    */
   get holdsReads(): boolean {
-    return this.#skipsInLog.isOpen && this.#context.consensus.leads;
+    return this.#skipsInLog.hasUncommittedSkip && this.#context.consensus.leads;
   }
 
   /** The commands that are skipped according to the committed entries in this node's log. */
   get skipped(): readonly SkippedCommand[] {
-    return this.#skipsInLog.committed.map(shown);
+    return this.#skipsInLog.committed.map(toSkippedCommand);
   }
 
   get failure(): MachineFailureStatus | null {
@@ -86,9 +86,9 @@ export class CommandSkipper {
   /** Reports the skip entries committed up to `index`, and settles their waiters. */
   committed(index: Index): void {
     for (const each of this.#skipsInLog.committed) {
-      if (each.at.index <= this.#shown) continue;
-      this.#shown = each.at.index;
-      this.#onSkipped(shown(each));
+      if (each.at.index <= this.#lastReportedIndex) continue;
+      this.#lastReportedIndex = each.at.index;
+      this.#onSkipped(toSkippedCommand(each));
     }
     for (const { skip, settle } of [...this.#waiters]) {
       if (skip.at.index > index) continue;
@@ -105,24 +105,31 @@ export class CommandSkipper {
       return callError('TIMEOUT', text, 'unknown');
     };
     const { clock } = this.#context.platform;
-    return waitFor(clock, { ...options, timeoutMs }, { outcome: 'unknown', late }, (resolve, reject) => {
-      if (this.#closed !== null) throw this.#closed;
-      if (!Number.isSafeInteger(number) || number < 1) throw badOption(`no entry has the index ${number}`);
-      if (typeof reason !== 'string' || !isSkipReason(reason)) {
-        throw badOption(`a reason must have 1 to ${MAX_SKIP_REASON_BYTES} bytes`);
-      }
-      const index = number as Index;
-      const refusal = this.#skipsInLog.of(index) === null ? this.#write(index, reason) : null;
-      if (refusal !== null) throw refusal;
-      const skip = this.#skipsInLog.of(index);
-      invariant(skip !== null, `the skip of entry ${index} is in the log`);
-      if (this.#skipsInLog.committed.includes(skip)) return atOnce(resolve, shown(skip));
-      const settle = (error: SmaltiError | null): void =>
-        error === null ? resolve(shown(skip)) : reject(error);
-      const waiter = { skip, settle };
-      this.#waiters.add(waiter);
-      return () => this.#waiters.delete(waiter);
-    });
+    return waitFor(
+      clock,
+      { ...options, timeoutMs },
+      { outcome: 'unknown', timeoutError: late },
+      (resolve, reject) => {
+        if (this.#closed !== null) throw this.#closed;
+        if (!Number.isSafeInteger(number) || number < 1) throw badOption(`no entry has the index ${number}`);
+        if (typeof reason !== 'string' || !isSkipReason(reason)) {
+          throw badOption(`a reason must have 1 to ${MAX_SKIP_REASON_BYTES} bytes`);
+        }
+        const index = number as Index;
+        const refusal =
+          this.#skipsInLog.firstSkipFor(index) === null ? this.#proposeSkip(index, reason) : null;
+        if (refusal !== null) throw refusal;
+        const skip = this.#skipsInLog.firstSkipFor(index);
+        invariant(skip !== null, `the skip of entry ${index} is in the log`);
+        if (this.#skipsInLog.committed.includes(skip))
+          return resolveImmediately(resolve, toSkippedCommand(skip));
+        const settle = (error: SmaltiError | null): void =>
+          error === null ? resolve(toSkippedCommand(skip)) : reject(error);
+        const waiter = { skip, settle };
+        this.#waiters.add(waiter);
+        return () => this.#waiters.delete(waiter);
+      },
+    );
   }
 
   close(why: SmaltiError): void {
@@ -131,7 +138,7 @@ export class CommandSkipper {
   }
 
   /** Proposes the skip entry. Returns the reason for a refusal, or null. */
-  #write(index: Index, reason: string): SmaltiError | null {
+  #proposeSkip(index: Index, reason: string): SmaltiError | null {
     const entry = this.#check(index);
     if (entry instanceof SmaltiError) return entry;
     const payload = encodeSkip({ entry, by: memberId(this.#context.self), reason });
@@ -172,11 +179,11 @@ export class CommandSkipper {
       const text = `a majority has applied entry ${index}, because it agreed on a checkpoint at entry ${marker}`;
       return skipRefused('applied', text);
     }
-    return this.#missing(command) ?? command;
+    return this.#refuseUnlessAllFailed(command) ?? command;
   }
 
   /** Returns a refusal that lists the members which may have applied the command or may still do so; or null. */
-  #missing(command: EntryName): SmaltiError | null {
+  #refuseUnlessAllFailed(command: EntryName): SmaltiError | null {
     const missing = membersOf(this.#context.consensus.configuration)
       .map((member) => keyOf(member))
       .filter((key) => key !== this.#context.self && !this.#hasFailedAt(key, command));
@@ -190,7 +197,7 @@ export class CommandSkipper {
   }
 
   #hasFailedAt(key: MemberKey, command: EntryName): boolean {
-    const failed = this.#reports.present(key)?.failed ?? null;
+    const failed = this.#reports.getCurrent(key)?.failed ?? null;
     return (
       failed !== null &&
       sameEntry(failed, command) &&
@@ -199,7 +206,7 @@ export class CommandSkipper {
   }
 }
 
-function shown({ at, skip: { entry, by, reason } }: SkipAt): SkippedCommand {
+function toSkippedCommand({ at, skip: { entry, by, reason } }: SkipAt): SkippedCommand {
   return { entry: { index: entry.index, term: entry.term }, at, by, reason };
 }
 

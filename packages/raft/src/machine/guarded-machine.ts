@@ -1,7 +1,7 @@
 import type { AnyCheckedMachine, AnyStateMachine } from '@smalti/core';
 
 /** These members of a state machine or a snapshot do not depend on its state. */
-const STATELESS: ReadonlySet<PropertyKey> = new Set([
+const STATELESS_MEMBERS: ReadonlySet<PropertyKey> = new Set([
   'descriptor',
   'signature',
   'version',
@@ -29,7 +29,7 @@ function guarded<T extends object>(inner: T, check: () => void): T {
   // The proxy has a target of its own, because it could not replace the members of a frozen object.
   const proxy = new Proxy(Object.create(inner) as T, {
     get: (_, key) => {
-      const isChecked = !STATELESS.has(key);
+      const isChecked = !STATELESS_MEMBERS.has(key);
       const member: unknown = Reflect.get(inner, key);
       if (typeof member !== 'function') {
         if (isChecked && member !== undefined) check();

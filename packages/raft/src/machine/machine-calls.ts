@@ -123,7 +123,7 @@ function countItems(machine: AnyCheckedMachine, version: number, logger: Logger)
   }
 }
 
-/** A state that is ready to be installed. Its owner must install it, or pass it to {@link discard}. */
+/** A state that is ready to be installed. Its owner must install it, or pass it to {@link discardState}. */
 export interface InstallableState {
   readonly anchor: { readonly at: Cursor };
   /** Null for the state before the first entry. */
@@ -136,7 +136,7 @@ export interface InstallableState {
 }
 
 /** Releases a state that will not be installed. */
-export function discard({ machine, paged }: InstallableState): void {
+export function discardState({ machine, paged }: InstallableState): void {
   machine.release();
   paged?.view.release();
 }

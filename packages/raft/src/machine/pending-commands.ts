@@ -7,12 +7,12 @@ import type {
   SessionVerdict,
   Term,
 } from '@smalti/core';
-import { repliedResults } from './result-copies.ts';
+import { decodeStoredResults } from './result-copies.ts';
 
 /** A request from this node, with the reads of its handle that must be answered before it is applied. */
 export interface PendingRequest {
   readonly readsBefore: number;
-  readonly calls: { runBefore(reads: number): void } | null;
+  readonly calls: { answerReadsBefore(reads: number): void } | null;
 }
 
 /** The applier finds and settles this node's pending requests through this interface. `Commands` implements and documents it. */
@@ -20,15 +20,18 @@ export interface PendingCommands {
   readonly origin: string;
   readonly term: Term;
   find(key: SessionKey, sequence: number): PendingRequest | undefined;
-  fed(number: number): PendingRequest | undefined;
-  /** `request` must be one that {@link fed} has returned. */
-  appliedFed(request: PendingRequest, at: Cursor): void;
-  settled(key: SessionKey, sequence: number, result: CommandResult): void;
-  unknown(place: SessionPlace): void;
-  closed(key: SessionKey): void;
-  skipped(at: Cursor, lookUp: (key: SessionKey, sequence: number) => CommandResult | null | undefined): void;
-  passed(at: Cursor): void;
-  interrupted(number: number, at: Cursor): void;
+  findFeedRequest(number: number): PendingRequest | undefined;
+  /** `request` must be one that {@link findFeedRequest} has returned. */
+  onFeedApplied(request: PendingRequest, at: Cursor): void;
+  settleSequence(key: SessionKey, sequence: number, result: CommandResult): void;
+  onUnknownSession(place: SessionPlace): void;
+  onSessionClosed(key: SessionKey): void;
+  onCheckpointInstalled(
+    at: Cursor,
+    lookUp: (key: SessionKey, sequence: number) => CommandResult | null | undefined,
+  ): void;
+  onTermApplied(at: Cursor): void;
+  onRunInterrupted(number: number, at: Cursor): void;
 }
 
 /** The result of applying the command with a given sequence number on this node. */
@@ -66,7 +69,7 @@ export function resultOfVerdict(
   if (verdict.type !== 'replied') return verdict;
   const { last, term, bytes } = verdict.reply;
   try {
-    const results = repliedResults(bytes, codec);
+    const results = decodeStoredResults(bytes, codec);
     return results.length === 0
       ? { type: 'filled' }
       : { type: 'applied', at: { index: last, term }, results };

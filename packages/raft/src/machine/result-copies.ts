@@ -4,7 +4,7 @@ import { callError } from '../api/errors.ts';
 type Machine<Result> = Pick<StateMachine<never, never, Result>, 'results' | 'freshResults'>;
 
 /** Returns true for a primitive that every codec round-trips. JSON cannot represent -0, NaN or undefined. */
-function isPlain(value: unknown): boolean {
+function isPortablePrimitive(value: unknown): boolean {
   if (typeof value === 'number') return Number.isFinite(value) && !Object.is(value, -0);
   return value === null || ['string', 'boolean', 'bigint'].includes(typeof value);
 }
@@ -13,12 +13,12 @@ function isConstant(value: object): boolean {
   if (!Object.isFrozen(value)) return false;
   const prototype: unknown = Object.getPrototypeOf(value);
   const isData = prototype === Object.prototype || prototype === Array.prototype;
-  return isData && Object.values(value).every(isPlain);
+  return isData && Object.values(value).every(isPortablePrimitive);
 }
 
 /** Returns true if a value can be returned to a caller even though the state machine may keep using it. */
 function isShareable(value: unknown): boolean {
-  return isPlain(value) || (typeof value === 'object' && isConstant(value as object));
+  return isPortablePrimitive(value) || (typeof value === 'object' && isConstant(value as object));
 }
 
 /**
@@ -27,16 +27,16 @@ function isShareable(value: unknown): boolean {
  * @param bytes the encoded results that the session stores.
  * @throws any error from the codec.
  */
-export function resultsFor<Result>(
+export function copyResults<Result>(
   { results: codec, freshResults = false }: Machine<Result>,
   results: readonly (Result | RejectCommand)[],
   bytes: Uint8Array,
 ): readonly (Result | RejectCommand)[] {
-  return freshResults || results.every(isShareable) ? results : repliedResults(bytes, codec);
+  return freshResults || results.every(isShareable) ? results : decodeStoredResults(bytes, codec);
 }
 
 /** Decodes stored results from a copy, because a codec may return views through which callers could modify the session. */
-export function repliedResults<Result>(
+export function decodeStoredResults<Result>(
   bytes: Uint8Array,
   codec: Machine<Result>['results'],
 ): readonly (Result | RejectCommand)[] {
@@ -44,7 +44,7 @@ export function repliedResults<Result>(
 }
 
 /** Returns a query's answer in a form that shares no mutable data with the state. @throws SmaltiError `ENCODING`. */
-export function answerFor<Result>(
+export function copyAnswer<Result>(
   { results: codec, freshResults = false }: Machine<Result>,
   answer: Result,
 ): Result {

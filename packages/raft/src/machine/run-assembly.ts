@@ -1,15 +1,15 @@
 import { ByteWriter, type Cursor, type Entry, type PlainCommand, type SessionCommand } from '@smalti/core';
 
 /** A standalone command, or one command of an atomic run. */
-export type Part = PlainCommand | SessionCommand;
+export type RunPart = PlainCommand | SessionCommand;
 
 /** An atomic run that began and will never be complete. */
-export interface Interrupted {
-  readonly first: Part;
+export interface InterruptedRun {
+  readonly first: RunPart;
   readonly at: Cursor;
 }
 
-function isOneRun(a: Part, b: Part): boolean {
+function isOneRun(a: RunPart, b: RunPart): boolean {
   if (a.of !== b.of) return false;
   if (a.type === 'plain') return b.type === 'plain' && a.origin === b.origin && a.request === b.request;
   return (
@@ -18,7 +18,7 @@ function isOneRun(a: Part, b: Part): boolean {
 }
 
 /** Returns the command that a leader has split over a run. */
-function joined(last: SessionCommand, pieces: readonly Part[]): SessionCommand {
+function joinSplitCommand(last: SessionCommand, pieces: readonly RunPart[]): SessionCommand {
   const writer = new ByteWriter(pieces.reduce((bytes, { command }) => bytes + command.length, 0));
   for (const { command } of pieces) writer.raw(command);
   return { ...last, part: 0, of: 1, isSplit: false, command: writer.finish() };
@@ -28,11 +28,11 @@ function joined(last: SessionCommand, pieces: readonly Part[]): SessionCommand {
 export class RunAssembly {
   /** True while a run is incomplete. */
   hasBegun = false;
-  #parts: Part[] = [];
+  #parts: RunPart[] = [];
   #start: Cursor | null = null;
 
   /** Adds one part of an atomic run that has several. @returns the run's commands if this was its last part. */
-  add(part: Part, entry: Entry): readonly Part[] | null {
+  add(part: RunPart, entry: Entry): readonly RunPart[] | null {
     const [before] = this.#parts;
     if (before === undefined) {
       if (part.part > 0) return null;
@@ -43,7 +43,7 @@ export class RunAssembly {
     if (this.#parts.length < part.of) return null;
     const run = this.#parts;
     this.clear();
-    return part.type === 'command' && part.isSplit ? [joined(part, run)] : run;
+    return part.type === 'command' && part.isSplit ? [joinSplitCommand(part, run)] : run;
   }
 
   /** Discards the incomplete run, for example when a checkpoint replaces the state. */
@@ -54,7 +54,7 @@ export class RunAssembly {
   }
 
   /** Checks the next entry. @returns the incomplete run, if this entry does not continue it. */
-  interrupt(part: Part | null, entry: Entry): Interrupted | null {
+  interrupt(part: RunPart | null, entry: Entry): InterruptedRun | null {
     const [first] = this.#parts;
     const at = this.#start;
     if (first === undefined || at === null) return null;

@@ -36,7 +36,7 @@ interface AgreedAt {
    * False if another checkpoint marker entry lies between this checkpoint's marker and its outcome entry. Applying the outcome entry
    * then has no effect.
    */
-  readonly counts: boolean;
+  readonly isValid: boolean;
 }
 
 /** The dependencies for searching a log. */
@@ -59,20 +59,20 @@ export class SkipsInLog {
   #skips: SkipAt[] = [];
   #agreed: AgreedAt[] = [];
   #lastMarker = 0 as Index;
-  #complete = false;
+  #isSearchComplete = false;
   #searchedAfter = 0 as Index;
   /** The index after which applying started. The state up to that index matches the majority's. */
   #appliedFrom = 0 as Index;
   /** The entries that this replica has skipped since `#appliedFrom`. */
-  readonly #passedOver = new Set<Index>();
+  readonly #skippedEntries = new Set<Index>();
 
   constructor(consensus: Pick<Consensus, 'termAt' | 'commit'>) {
     this.#consensus = consensus;
   }
 
   /** False until the initial log has been searched. Nothing may be applied before then. */
-  get complete(): boolean {
-    return this.#complete;
+  get isSearchComplete(): boolean {
+    return this.#isSearchComplete;
   }
 
   /**
@@ -90,7 +90,7 @@ export class SkipsInLog {
       this.written(entries);
     };
     readEntries(deps, Math.max(after, 1), deps.log.last.index, take, (error) => {
-      this.#complete = error === null;
+      this.#isSearchComplete = error === null;
       done(error);
     });
   }
@@ -119,7 +119,7 @@ export class SkipsInLog {
    */
   find(entry: Entry): SkipAt | 'wait' | null {
     const name = nameOfEntry(entry);
-    const found = this.#skips.find((each) => this.#holds(each) && sameEntry(each.skip.entry, name));
+    const found = this.#skips.find((each) => this.#isStillInLog(each) && sameEntry(each.skip.entry, name));
     if (found === undefined) return null;
     return found.at.index <= this.#consensus.commit ? found : 'wait';
   }
@@ -127,12 +127,12 @@ export class SkipsInLog {
   /** Records that applying restarts after `index`, from an installed or empty state. */
   appliesFrom(index: Index): void {
     this.#appliedFrom = index;
-    this.#passedOver.clear();
+    this.#skippedEntries.clear();
   }
 
   /** Records that this replica skipped the entry at `index`. */
-  passOver(index: Index): void {
-    this.#passedOver.add(index);
+  recordSkipped(index: Index): void {
+    this.#skippedEntries.add(index);
   }
 
   /**
@@ -140,38 +140,38 @@ export class SkipsInLog {
    *
    * @throws SmaltiError `DIVERGED` if that entry was applied, or DecodeError if the skip cannot be decoded.
    */
-  checkPassedOver(entry: Entry): void {
+  checkSkipped(entry: Entry): void {
     const { index, term } = decodeSkip(payloadOf(entry)).entry;
-    const isApplied = index > this.#appliedFrom && index < entry.index && !this.#passedOver.has(index);
+    const isApplied = index > this.#appliedFrom && index < entry.index && !this.#skippedEntries.has(index);
     if (!isApplied || this.#consensus.termAt(index) !== term) return;
     const text = `entry ${entry.index} skips entry ${index}, which this node had already applied: start this node again`;
     throw new SmaltiError('DIVERGED', text, { details: { index } });
   }
 
   /** Returns the first skip for the entry at `index`, committed or not. */
-  of(index: Index): SkipAt | null {
+  firstSkipFor(index: Index): SkipAt | null {
     const names = ({ skip: { entry } }: SkipAt): boolean =>
       entry.index === index && this.#consensus.termAt(index) === entry.term;
-    return this.#skips.find((each) => names(each) && this.#holds(each)) ?? null;
+    return this.#skips.find((each) => names(each) && this.#isStillInLog(each)) ?? null;
   }
 
   /** The committed skips, in log order. */
   get committed(): readonly SkipAt[] {
     if (this.#skips.length === 0) return this.#skips;
     const end = this.#consensus.commit;
-    return this.#skips.filter((each) => each.at.index <= end && this.#holds(each));
+    return this.#skips.filter((each) => each.at.index <= end && this.#isStillInLog(each));
   }
 
   /** True if the log holds an uncommitted skip. */
-  get isOpen(): boolean {
+  get hasUncommittedSkip(): boolean {
     if (this.#skips.length === 0) return false;
     const end = this.#consensus.commit;
-    return this.#skips.some((each) => each.at.index > end && this.#holds(each));
+    return this.#skips.some((each) => each.at.index > end && this.#isStillInLog(each));
   }
 
   /** Returns the index of an agreed checkpoint at or after `index`, or null. A majority has applied everything up to that checkpoint. */
   agreedFrom(index: Index): Index | null {
-    return this.#agreed.find((each) => each.marker >= index && this.#holds(each))?.marker ?? null;
+    return this.#agreed.find((each) => each.marker >= index && this.#isStillInLog(each))?.marker ?? null;
   }
 
   /**
@@ -181,7 +181,7 @@ export class SkipsInLog {
   get newestAgreed(): Anchor | null {
     const { commit } = this.#consensus;
     const newest = this.#agreed.findLast(
-      (each) => each.counts && each.at.index <= commit && this.#holds(each),
+      (each) => each.isValid && each.at.index <= commit && this.#isStillInLog(each),
     );
     const term = newest === undefined ? undefined : this.#consensus.termAt(newest.marker);
     if (newest === undefined || term === undefined) return null;
@@ -194,13 +194,16 @@ export class SkipsInLog {
    */
   skipsAcross(index: Index): boolean {
     return this.#skips.some(
-      (each) => each.skip.entry.index <= index && index < each.at.index && this.#holds(each),
+      (each) => each.skip.entry.index <= index && index < each.at.index && this.#isStillInLog(each),
     );
   }
 
   #noteSkip(entry: Entry): void {
     try {
-      this.#skips = this.#with(this.#skips, { at: cursorOf(entry), skip: decodeSkip(payloadOf(entry)) });
+      this.#skips = this.#insertInLogOrder(this.#skips, {
+        at: cursorOf(entry),
+        skip: decodeSkip(payloadOf(entry)),
+      });
       this.hasSkips = true;
     } catch {
       // Ignore the error here: the applier stops at this entry and reports the error.
@@ -213,20 +216,25 @@ export class SkipsInLog {
       if (outcome.verdict !== 'agreed') return;
       const { marker, root } = outcome;
       const counts = marker === this.#lastMarker;
-      this.#agreed = this.#with(this.#agreed, { at: cursorOf(entry), marker, root, counts });
+      this.#agreed = this.#insertInLogOrder(this.#agreed, {
+        at: cursorOf(entry),
+        marker,
+        root,
+        isValid: counts,
+      });
     } catch {
       // Ignore the error here: the checkpointer logs a warning when this entry is applied.
     }
   }
 
   /** Inserts an item in log order, and drops the items whose entries are no longer in the log. */
-  #with<T extends { readonly at: Cursor }>(all: readonly T[], one: T): T[] {
-    const others = all.filter((each) => each.at.index !== one.at.index && this.#holds(each));
+  #insertInLogOrder<T extends { readonly at: Cursor }>(all: readonly T[], one: T): T[] {
+    const others = all.filter((each) => each.at.index !== one.at.index && this.#isStillInLog(each));
     return [...others, one].sort((a, b) => a.at.index - b.at.index);
   }
 
   /** Returns false if the entry has been truncated or compacted. */
-  #holds({ at }: { readonly at: Cursor }): boolean {
+  #isStillInLog({ at }: { readonly at: Cursor }): boolean {
     const term = this.#consensus.termAt(at.index);
     return term !== undefined && sameCursor(at, { index: at.index, term });
   }

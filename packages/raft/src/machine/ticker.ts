@@ -7,14 +7,14 @@ import {
   type Timer,
 } from '@smalti/core';
 import type { GroupContext } from '../context/context.ts';
-import { leadPayload } from '../engine/time/calendar.ts';
+import { encodeCalendarLead } from '../engine/time/calendar.ts';
 
 /** The minimum interval between tick entries, in milliseconds. It does not apply to a tick that a read is waiting for. */
 const TICK_GAP_MS = 25;
 /** Group time may jump, so the deadline is checked at least this often, in milliseconds. */
 const MAX_WAIT_MS = 10_000;
 /** The maximum number of held reads. Beyond this limit the oldest read proceeds, and may see data that a tick would have expired. */
-const MAX_HELD = 10_000;
+const MAX_HELD_READS = 10_000;
 
 const TICK: readonly EntryDraft[] = [{ kind: EntryKind.tick, payload: new Uint8Array(0) }];
 
@@ -24,7 +24,7 @@ type TickerContext = Pick<GroupContext, 'platform' | 'consensus' | 'applied' | '
 interface HeldRead {
   /** The group time at which the read arrived. */
   readonly since: number;
-  readonly goOn: () => void;
+  readonly proceed: () => void;
 }
 
 /**
@@ -41,18 +41,18 @@ export class Ticker {
   readonly #machine: TickedMachine;
   readonly #context: TickerContext;
   /** The active machine version. */
-  readonly #version: { readonly now: number };
+  readonly #version: { readonly current: number };
   /** Called if `nextDeadline` throws. */
   readonly #failed: (error: unknown, at: Cursor) => void;
   /** The tick that has been proposed and not yet applied. */
-  #flight: Entry | null = null;
+  #tickInFlight: Entry | null = null;
   /** True if the tick in flight sets the lead of group time over calendar time. */
-  #setsLead = false;
+  #setsCalendarLead = false;
   #held: HeldRead[] = [];
   #timer: Timer | null = null;
   #timerAt = 0;
   /** The earliest monotonic time at which the next tick may be proposed, unless a read is waiting for that tick. */
-  #quietUntil = 0;
+  #nextTickAllowedAt = 0;
   #isPollScheduled = false;
   #stopped: boolean;
 
@@ -60,7 +60,7 @@ export class Ticker {
     machine: TickedMachine,
     context: TickerContext,
     failed: (error: unknown, at: Cursor) => void,
-    version: { readonly now: number } = { now: 1 },
+    version: { readonly current: number } = { current: 1 },
   ) {
     this.#machine = machine;
     this.#version = version;
@@ -69,19 +69,19 @@ export class Ticker {
     this.#stopped = machine.nextDeadline === undefined && machine.calendarLead === undefined;
   }
 
-  /** Handles a local or forwarded read. `goOn` passes the read to the engine, immediately or after a tick. */
-  read(goOn: () => void): void {
+  /** Handles a local or forwarded read. `proceed` passes the read to the engine, immediately or after a tick. */
+  read(proceed: () => void): void {
     if (
       this.#stopped ||
       !this.#context.consensus.leads ||
-      (this.#knows() && !this.#setsLead && !this.#isDue())
+      (this.#hasAppliedEarlierTerms() && !this.#setsCalendarLead && !this.#isDue())
     ) {
-      goOn();
+      proceed();
       return;
     }
-    this.#held.push({ since: this.#context.consensus.groupTime, goOn });
-    if (this.#held.length > MAX_HELD) this.#held.shift()?.goOn();
-    if (this.#flight === null && this.#knows()) this.#propose();
+    this.#held.push({ since: this.#context.consensus.groupTime, proceed });
+    if (this.#held.length > MAX_HELD_READS) this.#held.shift()?.proceed();
+    if (this.#tickInFlight === null && this.#hasAppliedEarlierTerms()) this.#propose();
   }
 
   /**
@@ -90,9 +90,9 @@ export class Ticker {
    */
   tickBeforeCommands(): boolean {
     if (this.#stopped || !this.#context.consensus.leads) return true;
-    if (!this.#knows()) return false;
+    if (!this.#hasAppliedEarlierTerms()) return false;
     // A read is answered before a later command of its handle at the latest, so the tick that it waits for must precede the commands.
-    if (!this.#proposeLead() && this.#held.length > 0 && this.#flight === null && this.#isDue())
+    if (!this.#proposeCalendarLead() && this.#held.length > 0 && this.#tickInFlight === null && this.#isDue())
       this.#propose();
     return true;
   }
@@ -101,7 +101,7 @@ export class Ticker {
    * Schedules a check after an apply or a role change. The check is deferred to the end of the event loop turn, because this method may
    * run during an engine step.
    */
-  changed(): void {
+  schedulePoll(): void {
     if (this.#stopped || this.#isPollScheduled) return;
     if (!this.#context.consensus.leads && this.#timer === null && this.#held.length === 0) return;
     this.#isPollScheduled = true;
@@ -116,7 +116,7 @@ export class Ticker {
     this.#stopped = true;
     this.#timer?.cancel();
     this.#timer = null;
-    this.#context.platform.scheduler.endOfTurn(() => this.#release());
+    this.#context.platform.scheduler.endOfTurn(() => this.#releaseReads());
   }
 
   /** Stops ticking and drops the held reads. */
@@ -128,55 +128,56 @@ export class Ticker {
   #poll(): void {
     if (this.#stopped) return;
     if (!this.#context.consensus.leads) {
-      this.#setFlight(null);
+      this.#setTickInFlight(null);
       this.#timer?.cancel();
       this.#timer = null;
-      this.#release();
+      this.#releaseReads();
       return;
     }
-    if (!this.#landed() || !this.#knows() || this.#proposeLead()) return;
+    if (!this.#settleTickInFlight() || !this.#hasAppliedEarlierTerms() || this.#proposeCalendarLead()) return;
     const deadline = this.#deadline();
     if (!this.#isDue(deadline)) {
       // A released read may change the state, by way of a commit.
-      this.#arm(this.#release() ? this.#deadline() : deadline);
-    } else if (this.#held.length > 0 || this.#context.platform.clock.now() >= this.#quietUntil) {
+      this.#armTimer(this.#releaseReads() ? this.#deadline() : deadline);
+    } else if (this.#held.length > 0 || this.#context.platform.clock.now() >= this.#nextTickAllowedAt) {
       this.#propose();
     } else {
-      this.#arm(deadline);
+      this.#armTimer(deadline);
     }
   }
 
   /** Returns true if no tick is in flight any more, and releases the reads that the applied tick covers. */
-  #landed(): boolean {
-    const flight = this.#flight;
+  #settleTickInFlight(): boolean {
+    const flight = this.#tickInFlight;
     if (flight === null) return true;
     if (this.#context.applied().index >= flight.index) {
-      this.#setFlight(null);
-      this.#release(flight.stamp);
+      this.#setTickInFlight(null);
+      this.#releaseReads(flight.stamp);
       return true;
     }
     // Another leader may have truncated the tick.
     if (this.#context.consensus.termAt(flight.index) === flight.term) return false;
-    this.#setFlight(null);
+    this.#setTickInFlight(null);
     return true;
   }
 
-  #setFlight(tick: Entry | null, setsLead = false): void {
-    this.#flight = tick;
-    this.#setsLead = setsLead;
+  #setTickInFlight(tick: Entry | null, setsLead = false): void {
+    this.#tickInFlight = tick;
+    this.#setsCalendarLead = setsLead;
   }
 
   /** Returns true if it has proposed a tick. That tick supersedes an ordinary one in flight, because it is applied later. */
-  #proposeLead(): boolean {
-    const change = this.#setsLead ? null : this.#context.consensus.dueLead;
+  #proposeCalendarLead(): boolean {
+    const change = this.#setsCalendarLead ? null : this.#context.consensus.dueCalendarLead;
     if (change === null) return false;
-    const [entry] = this.#context.propose([{ kind: EntryKind.tick, payload: leadPayload(change) }]) ?? [];
-    if (entry !== undefined) this.#setFlight(entry, true);
+    const [entry] =
+      this.#context.propose([{ kind: EntryKind.tick, payload: encodeCalendarLead(change) }]) ?? [];
+    if (entry !== undefined) this.#setTickInFlight(entry, true);
     return entry !== undefined;
   }
 
   /** Returns true if the state machine has applied everything that earlier leaders committed. */
-  #knows(): boolean {
+  #hasAppliedEarlierTerms(): boolean {
     return this.#context.applied().term === this.#context.consensus.term;
   }
 
@@ -186,7 +187,7 @@ export class Ticker {
 
   #deadline(): number | null {
     try {
-      return this.#machine.nextDeadline?.(this.#version.now) ?? null;
+      return this.#machine.nextDeadline?.(this.#version.current) ?? null;
     } catch (error) {
       this.stop();
       this.#failed(error, this.#context.applied());
@@ -197,31 +198,31 @@ export class Ticker {
   #propose(): void {
     this.#timer?.cancel();
     this.#timer = null;
-    this.#quietUntil = this.#context.platform.clock.now() + TICK_GAP_MS;
+    this.#nextTickAllowedAt = this.#context.platform.clock.now() + TICK_GAP_MS;
     const [entry] = this.#context.propose(TICK) ?? [];
-    this.#setFlight(entry ?? null);
+    this.#setTickInFlight(entry ?? null);
     if (entry !== undefined) return;
     // A leader refuses proposals during a leadership transfer, so retry later.
-    if (this.#context.consensus.leads) this.#arm();
-    else this.#release();
+    if (this.#context.consensus.leads) this.#armTimer();
+    else this.#releaseReads();
   }
 
   /** Releases the reads that arrived at or before `until`. Returns false if there were none. */
-  #release(until = Number.POSITIVE_INFINITY): boolean {
+  #releaseReads(until = Number.POSITIVE_INFINITY): boolean {
     const go = this.#held.filter(({ since }) => since <= until);
     if (go.length === 0) return false;
     this.#held = this.#held.filter(({ since }) => since > until);
-    for (const { goOn } of go) goOn();
+    for (const { proceed } of go) proceed();
     this.#context.wake();
     return true;
   }
 
   /** Sets the timer for the deadline, but no earlier than the time at which the next tick is allowed. */
-  #arm(deadline = this.#deadline()): void {
+  #armTimer(deadline = this.#deadline()): void {
     if (deadline === null || this.#stopped) return;
     const now = this.#context.platform.clock.now();
     const wait = Math.min(
-      Math.max(deadline - this.#context.consensus.groupTime, this.#quietUntil - now, 0),
+      Math.max(deadline - this.#context.consensus.groupTime, this.#nextTickAllowedAt - now, 0),
       MAX_WAIT_MS,
     );
     if (this.#timer !== null && this.#timerAt <= now + wait) return;

@@ -11,7 +11,7 @@ export interface Watcher {
 /** The watchers, by the index that they wait for. */
 export class Watches {
   /** No watcher waits for a lower index than this. */
-  next = Number.POSITIVE_INFINITY;
+  lowestIndex = Number.POSITIVE_INFINITY;
   readonly #watchers = new Map<Index, Watcher[]>();
 
   /** @returns a function that cancels the watch. */
@@ -19,7 +19,7 @@ export class Watches {
     const watchers = this.#watchers.get(index) ?? [];
     watchers.push(watcher);
     this.#watchers.set(index, watchers);
-    if (index < this.next) this.next = index;
+    if (index < this.lowestIndex) this.lowestIndex = index;
     return () => {
       const left = (this.#watchers.get(index) ?? []).filter((other) => other !== watcher);
       if (left.length > 0) this.#watchers.set(index, left);
@@ -27,10 +27,10 @@ export class Watches {
     };
   }
 
-  /** Notifies the watchers of an applied index. The caller may omit other indices, but must call this method for the index {@link next}. */
+  /** Notifies the watchers of an applied index. The caller may omit other indices, but must call this method for the index {@link lowestIndex}. */
   reached(at: Cursor): void {
     const watchers = this.#take(at.index);
-    this.next = this.#watchers.size === 0 ? Number.POSITIVE_INFINITY : at.index + 1;
+    this.lowestIndex = this.#watchers.size === 0 ? Number.POSITIVE_INFINITY : at.index + 1;
     for (const watcher of watchers) watcher.reached(at);
   }
 

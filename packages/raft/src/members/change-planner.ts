@@ -15,8 +15,8 @@ import type { RuntimeOptions } from '../context/runtime-options.ts';
 import {
   type ChangeRefusal,
   type ConfigurationChange,
+  computeTargetConfiguration,
   type MemberChange,
-  targetOf,
 } from '../engine/membership/membership.ts';
 import { hasQuorum, isVoter } from '../engine/state/quorum.ts';
 import type { EngineView } from '../engine/view.ts';
@@ -84,23 +84,23 @@ export class ChangePlanner {
   }
 
   /** Starts the change that a request needs. Returns a refusal, or the index of the configuration that fulfils the request. */
-  serve(from: MemberKey, request: PlannedRequest): Answer {
+  startRequestedChange(from: MemberKey, request: PlannedRequest): Answer {
     if (request.type === 'change') {
       const { changes, force, asOf } = request;
       return asOf === undefined
         ? this.#changeForOperator(changes, force)
         : this.#admit(from, changes, force, asOf);
     }
-    const idle = this.probe();
+    const idle = this.checkCanChange();
     const { view } = this.#context.consensus;
     if (typeof idle !== 'number' || view === null) return idle;
     if (request.type === 'set-voters') return this.#setVoters(request.count);
-    const text = this.#whyNoReserve(view, from);
+    const text = this.#explainNoReplacement(view, from);
     return text === null ? idle : { reason: 'not-caught-up', text };
   }
 
   /** Returns the configuration's index if this node leads and could start a change now; otherwise the reason why it cannot. */
-  probe(): Answer {
+  checkCanChange(): Answer {
     return this.#context.consensus.change([], false);
   }
 
@@ -109,7 +109,7 @@ export class ChangePlanner {
   }
 
   /** Handles a new configuration, or its commit. */
-  changed(configuration: Configuration, committed: boolean): void {
+  onConfiguration(configuration: Configuration, committed: boolean): void {
     const learners = this.#context.consensus.configuration.learners.map(keyOf);
     for (const key of this.#demoted) if (!learners.includes(key)) this.#demoted.delete(key);
     if (!committed && this.#context.consensus.leads) this.#warnOfShrinking(configuration);
@@ -133,13 +133,13 @@ export class ChangePlanner {
     const { consensus } = this.#context;
     this.#warnOfOtherTarget();
     const extension = this.#unstoredSettings();
-    if (extension === null || /* mark: older-members */ this.#olderMembers().length > 0) return;
-    if (typeof this.#extend(extension) !== 'number' && consensus.leads) this.#retry.later();
+    if (extension === null || /* mark: older-members */ this.#membersOnOlderRelease().length > 0) return;
+    if (typeof this.#storeExtension(extension) !== 'number' && consensus.leads) this.#retry.schedule();
   }
 
   /** Returns the members that keep this leader from storing its settings. */
   settingsBlockers(): MemberKey[] {
-    return this.#unstoredSettings() === null ? [] : this.#olderMembers();
+    return this.#unstoredSettings() === null ? [] : this.#membersOnOlderRelease();
   }
 
   close(): void {
@@ -188,7 +188,7 @@ export class ChangePlanner {
     const { consensus, platform } = this.#context;
     const { configuration } = consensus;
     if (!consensus.leads || !this.#options.policy?.replacesVoters) return [];
-    const target = targetOf(configuration, changes);
+    const target = computeTargetConfiguration(configuration, changes);
     if (!('reason' in target) || target.reason !== 'too-many') return [];
     const now = platform.clock.now();
     const [evicted] = configuration.learners
@@ -209,7 +209,7 @@ export class ChangePlanner {
 
   /**
    * Takes away a voter's vote. Without `force`, the voter needs a replacement unless the group has more voters than its target, or it is
-   * an ephemeral one of two. Call this method only after {@link probe} has succeeded.
+   * an ephemeral one of two. Call this method only after {@link checkCanChange} has succeeded.
    *
    * @param mayReturn true for a durable voter that may only be restarting. No ephemeral member gains or keeps a vote in its place.
    */
@@ -236,7 +236,7 @@ export class ChangePlanner {
     if (next !== undefined)
       return this.#startRetirement(view, key, [{ type: 'promote', node: keyOf(next) }, own]);
     if (force && !isLast) return this.#startRetirement(view, key, [own]);
-    const behind = candidates[0] ?? (isLast ? this.#reconnecting(view) : undefined);
+    const behind = candidates[0] ?? (isLast ? this.#findReconnectingLearner(view) : undefined);
     if (behind !== undefined)
       return { reason: 'not-caught-up', text: `its replacement, ${behind.id}, is still catching up` };
     // The autopilot gives a sole ephemeral voter a second one. Closing must not end their quorum, and only a target requires both to stay.
@@ -258,7 +258,7 @@ export class ChangePlanner {
   #startRetirement(view: EngineView, key: MemberKey, changes: readonly MemberChange[]): Answer {
     const { self, consensus } = this.#context;
     if (key !== self) return this.#start([key], changes, false);
-    const target = targetOf(view.configuration, changes);
+    const target = computeTargetConfiguration(view.configuration, changes);
     if ('reason' in target) return target;
     // A stalled leader is no loss to the other voters, and the last voter has no better choice.
     const acceptsStalled = this.#facts.isStalled(self) || view.configuration.voters.length === 1;
@@ -304,7 +304,7 @@ export class ChangePlanner {
   }
 
   /** Returns a learner that may vote, and lost its connection so recently that it may still be redialling. */
-  #reconnecting(view: EngineView): Member | undefined {
+  #findReconnectingLearner(view: EngineView): Member | undefined {
     const since = this.#context.platform.clock.now() - RECONNECT_MS;
     return view.configuration.learners.find((member) => {
       const key = keyOf(member);
@@ -322,7 +322,7 @@ export class ChangePlanner {
   }
 
   /** Returns why stopping a voter would be unsafe although this learner is online, or null. */
-  #whyNoReserve(view: EngineView, key: MemberKey): string | null {
+  #explainNoReplacement(view: EngineView, key: MemberKey): string | null {
     // A durable voter keeps its vote for as long as it is stopped. That need not hold up ephemeral replicas while none of them votes.
     const needsNoReserve =
       this.#facts.isEphemeral(key) && !hasEphemeralVoter(view.configuration, this.#facts);
@@ -344,30 +344,30 @@ export class ChangePlanner {
 
   #setVoters(count: number): Answer {
     if (!isVoterCount(count)) return { reason: 'invalid', text: `${count} is not a valid number of voters` };
-    const older = this.#olderMembers().map(memberId);
+    const older = this.#membersOnOlderRelease().map(memberId);
     if (older.length > 0) {
       const text = `the number of voters cannot be stored, because these members run an older release or are unreachable: ${older.join(', ')}. Upgrade, start or remove them`;
       return { reason: 'older-member', text };
     }
-    return this.#extend({
+    return this.#storeExtension({
       ...(this.#context.consensus.configuration.extension ?? NO_EXTENSION),
       targetVoters: count,
     });
   }
 
-  #extend(extension: ConfigurationExtension): Answer {
+  #storeExtension(extension: ConfigurationExtension): Answer {
     // A non-member that runs an older release may still be receiving the log, for example under the id of a member.
     this.#presences.closeOlderBonds();
     return this.#context.consensus.change([{ type: 'extend', extension }], false);
   }
 
   /** Returns the members that may be unable to decode a configuration that has an extension field. */
-  #olderMembers(): MemberKey[] {
+  #membersOnOlderRelease(): MemberKey[] {
     const { configuration } = this.#context.consensus;
     if (configuration.extension !== undefined) return [];
     return membersOf(configuration)
       .map(keyOf)
-      .filter((key) => this.#presences.isOlder(key));
+      .filter((key) => this.#presences.mayRunOlderRelease(key));
   }
 
   /** Returns the configuration extension that this leader should store, or null if the stored extension is up to date. */

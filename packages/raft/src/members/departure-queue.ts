@@ -17,7 +17,7 @@ export interface QueuedDeparture extends Retirement {
 export type DepartureAnswer = readonly [QueuedDeparture, ChangeRefusal | Index];
 
 type Context = Pick<GroupContext, 'self' | 'platform' | 'consensus'>;
-type Planner = Pick<ChangePlanner, 'probe' | 'retire' | 'removeLearners'>;
+type Planner = Pick<ChangePlanner, 'checkCanChange' | 'retire' | 'removeLearners'>;
 type Facts = Pick<MemberFacts, 'isLeaving' | 'isEphemeral'>;
 
 /**
@@ -28,17 +28,17 @@ export class DepartureQueue {
   readonly #context: Context;
   readonly #planner: Planner;
   readonly #facts: Facts;
-  readonly #insistMs: number;
+  readonly #refusalDeliveryMs: number;
   readonly #waiting = new Map<MemberKey, QueuedDeparture>();
   /** For each leaving voter: its newest request that found no replacement, and when that request was first refused. */
   readonly #refused = new Map<MemberKey, { readonly id: number; readonly at: number }>();
 
-  /** @param insistMs how long a refusal may take to reach a member. A member that repeats its request after this time has received it. */
-  constructor(context: Context, planner: Planner, facts: Facts, insistMs: number) {
+  /** @param refusalDeliveryMs how long a refusal may take to reach a member. A member that repeats its request after this time has received it. */
+  constructor(context: Context, planner: Planner, facts: Facts, refusalDeliveryMs: number) {
     this.#context = context;
     this.#planner = planner;
     this.#facts = facts;
-    this.#insistMs = insistMs;
+    this.#refusalDeliveryMs = refusalDeliveryMs;
   }
 
   /** Queues a request, and serves the queue. If the request has to wait, its answer is the temporary refusal that explains why. */
@@ -46,7 +46,9 @@ export class DepartureQueue {
     this.#dropWithdrawn();
     this.#waiting.set(departure.key, departure);
     const answers = this.#serve();
-    return this.#waiting.has(departure.key) ? [...answers, [departure, this.#planner.probe()]] : answers;
+    return this.#waiting.has(departure.key)
+      ? [...answers, [departure, this.#planner.checkCanChange()]]
+      : answers;
   }
 
   /** Serves the waiting requests. Called when a change has been committed. */
@@ -78,7 +80,7 @@ export class DepartureQueue {
     const { self, consensus } = this.#context;
     const answers: DepartureAnswer[] = [];
     while (this.#waiting.size > 0) {
-      const idle = this.#planner.probe();
+      const idle = this.#planner.checkCanChange();
       const { view } = consensus;
       if (typeof idle !== 'number' || view === null) break;
       const all = [...this.#waiting.values()];
@@ -101,7 +103,7 @@ export class DepartureQueue {
     const now = this.#context.platform.clock.now();
     const refused = this.#refused.get(key);
     const isRepeated = refused !== undefined && id <= refused.id;
-    const insists = isRepeated && now - refused.at >= this.#insistMs;
+    const insists = isRepeated && now - refused.at >= this.#refusalDeliveryMs;
     const mayReturn = !remove && !force && !insists && !this.#facts.isEphemeral(key);
     const answer = this.#planner.retire(view, key, departure, /* mark: voter-may-return */ mayReturn);
     if (!isRepeated && typeof answer !== 'number' && answer.reason === 'no-replacement')

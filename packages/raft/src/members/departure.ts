@@ -69,29 +69,30 @@ export class Departure {
     const { clock } = this.#context.platform;
     const start = clock.now();
     // An uninitialized node is not a member, so there is no leader to ask.
-    const isBlank = this.#context.consensus.view === null;
-    this.#announce(1);
+    const isUninitialized = this.#context.consensus.view === null;
+    this.#announceLeaving(1);
     try {
       // An ephemeral voter first gives up only its vote, because the leader takes its request for removal as a `close()`.
-      if (!isBlank && (drain !== undefined || this.#options.ephemeral)) await this.#retire(false, options);
+      if (!isUninitialized && (drain !== undefined || this.#options.ephemeral))
+        await this.#retire(false, options);
       await drain?.();
       // Without `drain`, both steps share one timeout.
       const spentMs = drain === undefined && this.#options.ephemeral ? clock.now() - start : 0;
-      this.#deps.left(isBlank ? (0 as Index) : await this.#retire(true, options, spentMs));
+      this.#deps.left(isUninitialized ? (0 as Index) : await this.#retire(true, options, spentMs));
     } catch (error) {
-      this.#announce(-1);
+      this.#announceLeaving(-1);
       throw error;
     }
   }
 
   /** Hands over this node's vote if a learner can take it, and removes an ephemeral node. Calls `then` when the node may stop. */
   beforeClose(then: () => void): void {
-    const isBlank = this.#context.consensus.view === null;
-    if (isBlank || !(this.#options.ephemeral || this.#mayMoveVote())) {
+    const isUninitialized = this.#context.consensus.view === null;
+    if (isUninitialized || !(this.#options.ephemeral || this.#mayMoveVote())) {
       then();
       return;
     }
-    this.#announce(1);
+    this.#announceLeaving(1);
     void this.#retireForClose().then(then);
   }
 
@@ -154,11 +155,11 @@ export class Departure {
     const { clock } = this.#context.platform;
     const giveUp = new AbortController();
     let failure = NO_ANSWER;
-    let progress = this.#progress();
+    let progress = this.#progressFingerprint();
     let progressAt = clock.now();
     const watch = new Retry(clock, timing.heartbeatMs, () => {
-      if (this.#progress() !== progress) {
-        [progress, progressAt] = [this.#progress(), clock.now()];
+      if (this.#progressFingerprint() !== progress) {
+        [progress, progressAt] = [this.#progressFingerprint(), clock.now()];
         // The leader repeats a refusal that still applies.
         failure = NO_ANSWER;
       }
@@ -166,9 +167,9 @@ export class Departure {
       const until = Math.min(deadline, progressAt + this.#stallLimitMs(failure));
       const isHopeless = failure === NO_QUORUM && /* mark: absent-have-departed */ this.#haveAbsentDeparted();
       if (isHopeless || clock.now() >= until) giveUp.abort();
-      else watch.later();
+      else watch.schedule();
     });
-    watch.later();
+    watch.schedule();
     try {
       const at = await this.#requests.ask(
         { type: 'retire', remove: ephemeral, force },
@@ -193,7 +194,7 @@ export class Departure {
   }
 
   /** Returns a value that changes with each step of a membership change, with each change of leader, and when an outage begins or ends. */
-  #progress(): string {
+  #progressFingerprint(): string {
     const { view } = this.#context.consensus;
     return `${view?.configurationIndex} ${view?.changing} ${view?.leader} ${this.#mayGetAnswer()}`;
   }
@@ -281,7 +282,7 @@ export class Departure {
     }
   }
 
-  #announce(change: 1 | -1): void {
+  #announceLeaving(change: 1 | -1): void {
     this.#announcements += change;
     this.#deps.presences.announce({ leaving: this.#announcements > 0 });
   }

@@ -11,8 +11,8 @@ export class Dialer {
   readonly #transportGroup: Pick<TransportGroup, 'dial' | 'undial'>;
   readonly #self: PeerId;
   /** Returns this node's own address, if known, which is not dialled. */
-  readonly #own: () => string;
-  readonly #fixed: ReadonlySet<string>;
+  readonly #ownAddress: () => string;
+  readonly #configured: ReadonlySet<string>;
   #members: ReadonlySet<string> = new Set();
   readonly #learned = new Set<string>();
   #discovered: ReadonlySet<string> = new Set();
@@ -25,13 +25,13 @@ export class Dialer {
   ) {
     this.#transportGroup = transportGroup;
     this.#self = self;
-    this.#own = own;
-    this.#fixed = new Set(fixed);
-    for (const address of this.#fixed) this.#dial(address);
+    this.#ownAddress = own;
+    this.#configured = new Set(fixed);
+    for (const address of this.#configured) this.#dial(address);
   }
 
   /** Updates the addresses after a configuration change. */
-  follow(configuration: Configuration): void {
+  updateMembers(configuration: Configuration): void {
     const others = membersOf(configuration).filter((member) => member.id !== this.#self);
     const next = new Set(others.map((member) => member.address).filter((address) => address !== ''));
     const before = this.#members;
@@ -43,10 +43,10 @@ export class Dialer {
   }
 
   /** Adds member addresses that a peer reported. */
-  found(addresses: readonly string[]): void {
+  addLearned(addresses: readonly string[]): void {
     for (const address of addresses) {
       if (address === '' || this.#learned.has(address)) continue;
-      if (this.#members.has(address) || this.#fixed.has(address)) continue;
+      if (this.#members.has(address) || this.#configured.has(address)) continue;
       this.#learned.add(address);
       this.#dial(address);
     }
@@ -57,21 +57,21 @@ export class Dialer {
   }
 
   /** Replaces the addresses from discovery. */
-  discovered(addresses: readonly string[]): void {
+  setDiscovered(addresses: readonly string[]): void {
     const before = this.#discovered;
     this.#discovered = new Set(addresses);
     for (const address of addresses) {
-      if (!this.#members.has(address) && !this.#fixed.has(address)) this.#dial(address, true);
+      if (!this.#members.has(address) && !this.#configured.has(address)) this.#dial(address, true);
     }
     for (const address of before) if (!this.#members.has(address)) this.#undial(address);
   }
 
   #dial(address: string, mayBeAbsent = false): void {
-    if (address !== this.#own()) this.#transportGroup.dial(address, { mayBeAbsent });
+    if (address !== this.#ownAddress()) this.#transportGroup.dial(address, { mayBeAbsent });
   }
 
   #undial(address: string): void {
-    if (this.#fixed.has(address) || this.#learned.has(address) || address === this.#own()) return;
+    if (this.#configured.has(address) || this.#learned.has(address) || address === this.#ownAddress()) return;
     if (!this.#discovered.has(address)) this.#transportGroup.undial(address);
   }
 }

@@ -14,11 +14,11 @@ export interface JoinerHooks {
 }
 
 /** The timeout of one attempt, in milliseconds. */
-const ATTEMPT_MS = 5_000;
+const ATTEMPT_TIMEOUT_MS = 5_000;
 
 /** Asks the leader to add this node, or to update its preference or address, whenever the configuration does not match. */
 export class Joiner {
-  readonly #options: Pick<RuntimeOptions, 'transport' | 'preference' | 'joins'>;
+  readonly #options: Pick<RuntimeOptions, 'transport' | 'preference' | 'mayJoin'>;
   readonly #context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'note'>;
   readonly #requests: Pick<MemberRequests, 'ask'>;
   readonly #hooks: JoinerHooks;
@@ -29,19 +29,19 @@ export class Joiner {
    * This process's address, set once the log lists the node at a working address. The node never again asks to be listed at this
    * address, so that an operator's later change is respected, and two processes with one identity do not keep overwriting each other.
    */
-  #listed = '';
+  #listedAddress = '';
   /** The error of the last attempt, if it failed. */
   #failure: SmaltiError | null = null;
   /** The newest configuration index at which a leader reported that this node is not a member, or 0. */
-  #asOf = 0 as Index;
+  #notMemberAsOf = 0 as Index;
   /**
    * The newest configuration index at which a leader confirmed this node's membership, or 0. This node's log may lack that entry for a
    * long time.
    */
-  #namedBy = 0 as Index;
+  #memberAsOf = 0 as Index;
 
   constructor(
-    options: Pick<RuntimeOptions, 'transport' | 'preference' | 'joins'>,
+    options: Pick<RuntimeOptions, 'transport' | 'preference' | 'mayJoin'>,
     context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'note'>,
     requests: Pick<MemberRequests, 'ask'>,
     everyMs: number,
@@ -69,54 +69,54 @@ export class Joiner {
 
   /** Schedules a check after a change of members or leader. Checks repeat while there is something to request. */
   changed(): void {
-    this.#retry.later();
+    this.#retry.schedule();
   }
 
   /** Returns the address to request if this node's member record is missing or outdated; otherwise null. */
-  #wanted(view: EngineView): { readonly address: string } | null {
+  #addressToRequest(view: EngineView): { readonly address: string } | null {
     if (view.removed) return null;
     const { self } = this.#context;
-    const { transport, preference, joins } = this.#options;
+    const { transport, preference, mayJoin } = this.#options;
     const { address } = transport;
     const members = membersOf(view.configuration);
     const named = members.find((member) => keyOf(member) === self);
     if (named !== undefined) {
       // A lagging log may still hold the address from before the last update.
-      const listed = view.configurationIndex < this.#namedBy ? this.#listed : named.address;
+      const listed = view.configurationIndex < this.#memberAsOf ? this.#listedAddress : named.address;
       const moved = this.#hasMoved(view, listed);
       // A leader may have added this node and failed before the commit, in which case the addition is lost.
-      const isSure = named.preference === preference && !moved && view.everNamed(self);
+      const isSure = named.preference === preference && !moved && view.wasEverMember(self);
       return isSure ? null : { address: moved ? address : listed };
     }
     // This node was a member and has been removed. It receives a removal notice, and does not ask to rejoin.
-    if (view.everNamed(self)) return null;
+    if (view.wasEverMember(self)) return null;
     const was = members.find((member) => member.id === memberId(self));
     // A leader replicates only to ids that it knows, so without a leader this log may be long out of date.
-    if (!joins && (was === undefined || view.leader === null)) return null;
+    if (!mayJoin && (was === undefined || view.leader === null)) return null;
     return { address: address === '' ? (was?.address ?? '') : address };
   }
 
   /** Returns true if the listed address no longer reaches this node. */
   #hasMoved(view: EngineView, listed: string): boolean {
     const { transport } = this.#options;
-    if (transport.address === this.#listed) return false;
+    if (transport.address === this.#listedAddress) return false;
     // A leader contacts only its members, so if no leader is known, this node may have been removed.
     if (transport.hasMovedFrom?.(listed)) return view.leader !== null;
     // An uncommitted configuration may still be truncated.
-    if (!view.changing) this.#listed = transport.address;
+    if (!view.changing) this.#listedAddress = transport.address;
     return false;
   }
 
   /** Sends a request if one is needed. Returns true if a request was needed. */
   #askIfNeeded(): boolean {
     const { view } = this.#context.consensus;
-    const wanted = view === null ? null : this.#wanted(view);
+    const wanted = view === null ? null : this.#addressToRequest(view);
     if (wanted === null) return false;
-    if (!this.#asking) this.#ask(wanted.address);
+    if (!this.#asking) this.#requestMembership(wanted.address);
     return true;
   }
 
-  #ask(address: string): void {
+  #requestMembership(address: string): void {
     const { self } = this.#context;
     const { preference } = this.#options;
     const member = {
@@ -127,17 +127,17 @@ export class Joiner {
     };
     this.#asking = true;
     const changes = [{ type: 'add', member }] as const;
-    const request = { type: 'change', changes, force: false, asOf: this.#asOf } as const;
-    this.#requests.ask(request, { timeoutMs: ATTEMPT_MS }).then(
+    const request = { type: 'change', changes, force: false, asOf: this.#notMemberAsOf } as const;
+    this.#requests.ask(request, { timeoutMs: ATTEMPT_TIMEOUT_MS }).then(
       (index) => {
         this.#asking = false;
         this.#failure = null;
-        this.#listed = address;
-        this.#namedBy = index;
+        this.#listedAddress = address;
+        this.#memberAsOf = index;
       },
       (error: SmaltiError) => {
         this.#asking = false;
-        if (this.#closed || this.#learns(error)) return;
+        if (this.#closed || this.#learnFromRefusal(error)) return;
         this.#noteFailure(error);
       },
     );
@@ -146,30 +146,32 @@ export class Joiner {
   /** Records a failed attempt, and logs each new reason once. The request is retried soon. */
   #noteFailure(error: SmaltiError): void {
     const { code, message } = error;
-    const isNews = message !== this.#failure?.message;
+    const isNew = message !== this.#failure?.message;
     this.#failure = error;
     const level = code === 'MEMBERSHIP_REFUSED' ? 'warn' : 'info';
-    if (isNews) this.#context.note(level, `the request to join the group has not succeeded yet: ${message}`);
+    if (isNew) this.#context.note(level, `the request to join the group has not succeeded yet: ${message}`);
   }
 
   /** Handles a refusal that has new information about this node's membership. Returns false for other errors. */
-  #learns({ details }: SmaltiError): boolean {
+  #learnFromRefusal({ details }: SmaltiError): boolean {
     const { reason, asOf } = details as { readonly reason?: string; readonly asOf?: Index };
-    // A refusal can be news even at the same configuration index: another leader may know that this incarnation was a member earlier.
-    const isNews = asOf !== undefined && (asOf > this.#asOf || (asOf === this.#asOf && reason === 'removed'));
-    if (!isNews) return false;
+    // A refusal can be new even at the same configuration index: another leader may know that this incarnation was a member earlier.
+    const isNew =
+      asOf !== undefined &&
+      (asOf > this.#notMemberAsOf || (asOf === this.#notMemberAsOf && reason === 'removed'));
+    if (!isNew) return false;
     const { view } = this.#context.consensus;
     // This node's log has caught up in the meantime.
-    if (view === null || this.#wanted(view) === null) return true;
-    if (reason === 'removed' || this.#namedBy > 0) {
-      if (asOf > this.#namedBy) this.#hooks.removed(asOf);
+    if (view === null || this.#addressToRequest(view) === null) return true;
+    if (reason === 'removed' || this.#memberAsOf > 0) {
+      if (asOf > this.#memberAsOf) this.#hooks.removed(asOf);
       return true;
     }
-    if (reason === 'not-a-member' && !this.#options.joins) {
+    if (reason === 'not-a-member' && !this.#options.mayJoin) {
       this.#hooks.unknown();
       return true;
     }
-    this.#asOf = asOf;
+    this.#notMemberAsOf = asOf;
     this.#askIfNeeded();
     return true;
   }

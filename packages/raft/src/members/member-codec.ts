@@ -6,7 +6,7 @@ const KINDS = ['add', 'promote', 'demote', 'remove'] as const;
 const PREFERENCES: readonly Preference[] = ['normal', 'reluctant', 'observer'];
 
 /** Converts a change to its wire form. */
-export function bodyOfChange(change: MemberChange): wire.MemberChange {
+export function encodeChange(change: MemberChange): wire.MemberChange {
   const kind = KINDS.indexOf(change.type) + 1;
   if (change.type === 'add') {
     const { id, incarnation, address, preference } = change.member;
@@ -17,7 +17,7 @@ export function bodyOfChange(change: MemberChange): wire.MemberChange {
 }
 
 /** @throws DecodeError if the change is invalid. */
-export function changeOfBody(body: wire.MemberChange): MemberChange {
+export function decodeChange(body: wire.MemberChange): MemberChange {
   const type = KINDS[body.kind - 1];
   const preference = PREFERENCES[body.preference];
   if (type === undefined || preference === undefined || !isAddress(body.address)) {

@@ -7,9 +7,9 @@ import { type Bonds, keyOfBond } from '../peers/bonds.ts';
 import type { PeerWire } from '../peers/peer-wire.ts';
 
 /** The first group protocol version that has memory reports. */
-const MEMORY_SINCE = 2;
+const MIN_MEMORY_PROTOCOL = 2;
 /** How long the memory report of a disconnected member still counts, in milliseconds. */
-const RESTART_MS = 600_000;
+const DISCONNECTED_REPORT_TTL_MS = 600_000;
 /**
  * At this multiple of the memory limit, the node frees everything that it can. Memory use can exceed the limit because committed entries
  * must still be applied, and a node that is catching up applies them at full speed.
@@ -18,14 +18,14 @@ const CRITICAL_LIMIT_FACTOR = 10 / 9;
 /** A change in memory use that is smaller than this share of the limit is not reported to peers. */
 const MIN_CHANGE_SHARE = 1 / 64;
 
-const NOBODY: readonly PeerId[] = Object.freeze([]);
+const NO_MEMBERS: readonly PeerId[] = Object.freeze([]);
 
 /** A peer's memory report. */
 interface PeerReport extends MemoryUse {
   /** The voters that this peer knows to be at their memory limit. */
   readonly full: readonly string[];
   /** When the peer disconnected, and this node's memory use at that time; null while the peer is connected. */
-  readonly gone: { readonly at: number; readonly used: number } | null;
+  readonly disconnected: { readonly at: number; readonly used: number } | null;
 }
 
 /** Exchanges the members' memory reports over a group's peer connections. */
@@ -34,13 +34,13 @@ export class MemberMemory implements GroupMemory {
   readonly #bonds: Pick<Bonds, 'entries'>;
   readonly #wire: Pick<PeerWire, 'sendControl'>;
   /** Frees the memory that this node does not need. */
-  readonly #spare: () => void;
+  readonly #freeMemory: () => void;
   readonly #peerReports = new Map<MemberKey, PeerReport>();
   #own: MemoryUse | null = null;
   /** The last report that this node sent. */
   #lastSent: Omit<Memory, 'type'> | null = null;
   /** False if no member can be at its memory limit. This is the fast path, because `full` is read for every command. */
-  #some = false;
+  #mayAnyBeFull = false;
   tightest: FreeMemory | null = null;
 
   constructor(
@@ -52,11 +52,11 @@ export class MemberMemory implements GroupMemory {
     this.#context = context;
     this.#bonds = bonds;
     this.#wire = wire;
-    this.#spare = spare;
+    this.#freeMemory = spare;
   }
 
   get full(): readonly PeerId[] {
-    if (!this.#some) return NOBODY;
+    if (!this.#mayAnyBeFull) return NO_MEMBERS;
     const { configuration } = this.#context.consensus;
     const full = votersOf(configuration).filter((key) => this.#isFull(key) ?? this.#isReportedFull(key));
     return full.map((key) => memberId(key));
@@ -69,7 +69,7 @@ export class MemberMemory implements GroupMemory {
       throw new SmaltiError('BAD_OPTION', text);
     }
     this.#own = { used, limit };
-    if (used >= limit * CRITICAL_LIMIT_FACTOR) this.#spare();
+    if (used >= limit * CRITICAL_LIMIT_FACTOR) this.#freeMemory();
     this.#changed();
   }
 
@@ -87,61 +87,62 @@ export class MemberMemory implements GroupMemory {
 
   /** Sends this node's report to a new peer. */
   sendReport(bond: Bond): void {
-    if (this.#own !== null && !this.#send(bond, this.#news(this.#own))) this.#lastSent = null;
+    if (this.#own !== null && !this.#send(bond, this.#buildReport(this.#own))) this.#lastSent = null;
   }
 
   receive(bond: Bond, { used, limit, full }: Memory): void {
-    this.#peerReports.set(keyOfBond(bond), { used, limit, full, gone: null });
+    this.#peerReports.set(keyOfBond(bond), { used, limit, full, disconnected: null });
     this.#changed();
   }
 
   /** Handles the end of a peer's connection. */
-  left(key: MemberKey): void {
+  unbonded(key: MemberKey): void {
     const report = this.#peerReports.get(key);
     if (report === undefined) return;
     // The disconnected peer's information about other members is now stale.
     const gone = { at: this.#context.platform.clock.now(), used: this.#own?.used ?? 0 };
-    this.#peerReports.set(key, { ...report, full: [], gone });
+    this.#peerReports.set(key, { ...report, full: [], disconnected: gone });
     this.#changed();
   }
 
   #changed(): void {
     const { clock } = this.#context.platform;
-    for (const [key, { gone }] of this.#peerReports) {
-      if (gone !== null && clock.now() - gone.at > RESTART_MS) this.#peerReports.delete(key);
+    for (const [key, { disconnected }] of this.#peerReports) {
+      if (disconnected !== null && clock.now() - disconnected.at > DISCONNECTED_REPORT_TTL_MS)
+        this.#peerReports.delete(key);
     }
     const keys = [this.#context.self, ...this.#peerReports.keys()];
-    this.#some =
+    this.#mayAnyBeFull =
       keys.some((key) => this.#isFull(key)) ||
       [...this.#peerReports.values()].some(({ full }) => full.length > 0);
     this.#findTightest();
     if (this.#own === null) return;
-    const news = this.#news(this.#own);
-    if (!this.#isNews(news)) return;
-    this.#lastSent = news;
-    const sent = this.#bonds.entries().map(([, bond]) => this.#send(bond, news));
+    const report = this.#buildReport(this.#own);
+    if (!this.#isWorthSending(report)) return;
+    this.#lastSent = report;
+    const sent = this.#bonds.entries().map(([, bond]) => this.#send(bond, report));
     // If a send buffer was full, send again with the next report.
     if (sent.includes(false)) this.#lastSent = null;
   }
 
-  #news({ used, limit }: MemoryUse): Omit<Memory, 'type'> {
+  #buildReport({ used, limit }: MemoryUse): Omit<Memory, 'type'> {
     const { configuration } = this.#context.consensus;
-    const isThere = (key: MemberKey): boolean => this.#peerReports.get(key)?.gone === null;
+    const isThere = (key: MemberKey): boolean => this.#peerReports.get(key)?.disconnected === null;
     const full = [...this.#peerReports.keys()].filter(
       (key) => isVoter(configuration, key) && isThere(key) && this.#isFull(key) === true,
     );
     return { used, limit, full };
   }
 
-  #isNews({ used, limit, full }: Omit<Memory, 'type'>): boolean {
+  #isWorthSending({ used, limit, full }: Omit<Memory, 'type'>): boolean {
     const lastSent = this.#lastSent;
     if (lastSent === null || lastSent.limit !== limit || lastSent.used >= limit !== used >= limit)
       return true;
     return Math.abs(lastSent.used - used) > limit * MIN_CHANGE_SHARE || lastSent.full.join() !== full.join();
   }
 
-  #send(bond: Bond, news: Omit<Memory, 'type'>): boolean {
-    return bond.protocol < MEMORY_SINCE || this.#wire.sendControl(bond, { type: 'memory', ...news });
+  #send(bond: Bond, report: Omit<Memory, 'type'>): boolean {
+    return bond.protocol < MIN_MEMORY_PROTOCOL || this.#wire.sendControl(bond, { type: 'memory', ...report });
   }
 
   #findTightest(): void {
@@ -168,7 +169,7 @@ export class MemberMemory implements GroupMemory {
     if (key === this.#context.self) return this.#own === null ? null : this.#own.limit - this.#own.used;
     const report = this.#peerReports.get(key);
     if (report === undefined) return null;
-    const added = report.gone === null ? 0 : (this.#own?.used ?? 0) - report.gone.used;
+    const added = report.disconnected === null ? 0 : (this.#own?.used ?? 0) - report.disconnected.used;
     return report.limit - report.used - Math.max(0, added);
   }
 

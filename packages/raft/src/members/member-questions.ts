@@ -6,14 +6,14 @@ import type { Bonds } from '../peers/bonds.ts';
 import type { PeerWire } from '../peers/peer-wire.ts';
 
 /** The first group protocol version that supports application-defined questions between members. */
-const QUESTIONS_SINCE = 2;
+const MIN_QUESTIONS_PROTOCOL = 2;
 /** The maximum number of unanswered questions. Further ones resolve with null. */
 const MAX_OPEN_QUESTIONS = 1_024;
 
 type QuestionMessage = Extract<GroupMessage, { type: 'question' | 'question-reply' }>;
 
 /** A question that waits for its answer. */
-interface Open {
+interface PendingQuestion {
   readonly bond: Bond;
   end(answer: Uint8Array | null): void;
 }
@@ -23,9 +23,9 @@ export class MemberQuestions implements GroupQuestions {
   readonly #context: Pick<GroupContext, 'platform' | 'note' | 'consensus'>;
   readonly #bonds: Pick<Bonds, 'entries'>;
   readonly #wire: Pick<PeerWire, 'sendControl'>;
-  readonly #open = new Map<number, Open>();
-  #asked = 0;
-  #answer: Answerer = () => null;
+  readonly #open = new Map<number, PendingQuestion>();
+  #lastQuestionId = 0;
+  #answerer: Answerer = () => null;
 
   constructor(
     context: Pick<GroupContext, 'platform' | 'note' | 'consensus'>,
@@ -38,7 +38,7 @@ export class MemberQuestions implements GroupQuestions {
   }
 
   answerBy(answer: Answerer): void {
-    this.#answer = answer;
+    this.#answerer = answer;
   }
 
   async ask(member: PeerId, question: Uint8Array, timeoutMs: number): Promise<Uint8Array | null> {
@@ -47,9 +47,9 @@ export class MemberQuestions implements GroupQuestions {
       throw new SmaltiError('BAD_OPTION', text);
     }
     const bond = this.#bondWith(member);
-    if (bond === undefined || bond.protocol < QUESTIONS_SINCE || this.#open.size >= MAX_OPEN_QUESTIONS)
+    if (bond === undefined || bond.protocol < MIN_QUESTIONS_PROTOCOL || this.#open.size >= MAX_OPEN_QUESTIONS)
       return null;
-    const id = ++this.#asked;
+    const id = ++this.#lastQuestionId;
     return await new Promise((resolve) => {
       const timer = this.#context.platform.clock.setTimer(timeoutMs, () => this.#open.get(id)?.end(null));
       const end = (answer: Uint8Array | null): void => {
@@ -73,7 +73,7 @@ export class MemberQuestions implements GroupQuestions {
   }
 
   /** Called when a peer connection ends. Resolves its open questions with null. */
-  left(bond: Bond): void {
+  unbonded(bond: Bond): void {
     for (const open of [...this.#open.values()]) if (open.bond === bond) open.end(null);
   }
 
@@ -90,7 +90,7 @@ export class MemberQuestions implements GroupQuestions {
   /** Calls the application's handler. Its errors are logged, and do not stop the group. */
   #answerTo(question: Uint8Array, from: PeerId): Uint8Array | null {
     try {
-      const answer = this.#answer(question, from);
+      const answer = this.#answerer(question, from);
       if (answer === null || answer.length <= MAX_QUESTION_BYTES) return answer;
       this.#context.note('warn', `the answer to ${from} is too large to send: it has ${answer.length} bytes`);
     } catch (error) {

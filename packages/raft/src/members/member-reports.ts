@@ -23,7 +23,7 @@ function isSameFailure(a: EntryName | null, b: EntryName | null): boolean {
 /** A member's report, and whether it arrived over the current bond (peer connection). */
 interface ReceivedReport {
   readonly report: CheckpointReport;
-  isPresent: boolean;
+  isCurrent: boolean;
 }
 
 /**
@@ -34,33 +34,33 @@ interface ReceivedReport {
  * checkpoint awaits its outcome, so a lost message does no harm. Further progress alone does not count as a change; the next repeated
  * report carries the progress.
  */
-export class Reports {
+export class MemberReports {
   readonly #context: Pick<GroupContext, 'consensus' | 'send' | 'wake'>;
-  readonly #everyMs: number;
-  #to: MemberKey | null = null;
+  readonly #intervalMs: number;
+  #lastRecipient: MemberKey | null = null;
   #lastSent: CheckpointReport | null = null;
   #term = 0;
-  #next = 0;
+  #nextSendAt = 0;
   /** Leader only: the reports received in the current term, including its own. */
   readonly #received = new Map<MemberKey, ReceivedReport>();
-  #ledIn = 0;
+  #receivedTerm = 0;
 
   /** @param everyMs the interval at which a report is repeated, in milliseconds. */
   constructor(context: Pick<GroupContext, 'consensus' | 'send' | 'wake'>, everyMs: number) {
     this.#context = context;
-    this.#everyMs = everyMs;
+    this.#intervalMs = everyMs;
   }
 
   /** Handles a new connection to the member. */
   bonded(member: MemberKey): void {
-    if (member === this.#to) this.#lastSent = null;
+    if (member === this.#lastRecipient) this.#lastSent = null;
     this.unbonded(member);
   }
 
   /** Marks the member's report as outdated, because the member may reconnect running a different version of the program. */
   unbonded(member: MemberKey): void {
     const received = this.#received.get(member);
-    if (received !== undefined) received.isPresent = false;
+    if (received !== undefined) received.isCurrent = false;
     this.#context.wake();
   }
 
@@ -68,32 +68,32 @@ export class Reports {
   sendIfDue(now: number, report: CheckpointReport): number {
     const { leader, term } = this.#context.consensus;
     // A leader that is re-elected has dropped the reports of its previous term.
-    if (leader !== this.#to || term !== this.#term) this.#lastSent = null;
-    this.#to = leader;
+    if (leader !== this.#lastRecipient || term !== this.#term) this.#lastSent = null;
+    this.#lastRecipient = leader;
     this.#term = term;
     if (leader === null) return Number.POSITIVE_INFINITY;
     const lasts =
       report.cut !== null || report.wanted > 0 || (report.progress ?? report.gaveUp) !== undefined;
-    if (isSame(this.#lastSent, report) && (!lasts || now < this.#next)) {
-      return lasts ? this.#next - now : Number.POSITIVE_INFINITY;
+    if (isSame(this.#lastSent, report) && (!lasts || now < this.#nextSendAt)) {
+      return lasts ? this.#nextSendAt - now : Number.POSITIVE_INFINITY;
     }
     const isSent = this.#context.send(leader, { type: 'checkpoint-report', ...report });
     this.#lastSent = isSent ? report : null;
-    this.#next = now + this.#everyMs;
-    return isSent && !lasts ? Number.POSITIVE_INFINITY : this.#everyMs;
+    this.#nextSendAt = now + this.#intervalMs;
+    return isSent && !lasts ? Number.POSITIVE_INFINITY : this.#intervalMs;
   }
 
   /** Receives a member's report, which is ignored unless this node leads. */
   received(from: MemberKey, report: CheckpointReport): void {
     if (!this.#context.consensus.leads) return;
-    this.keep(from, report);
+    this.store(from, report);
     this.#context.wake();
   }
 
   /** Leader only: stores the latest report of a member, or of this node. */
-  keep(from: MemberKey, report: CheckpointReport): void {
+  store(from: MemberKey, report: CheckpointReport): void {
     this.#forgetOtherTerms();
-    this.#received.set(from, { report, isPresent: true });
+    this.#received.set(from, { report, isCurrent: true });
   }
 
   /** Drops a member's report. */
@@ -111,14 +111,14 @@ export class Reports {
    * Returns a member's latest report if it arrived over the current connection. An older report may come from a different version of the
    * program.
    */
-  present(member: MemberKey): CheckpointReport | null {
+  getCurrent(member: MemberKey): CheckpointReport | null {
     this.#forgetOtherTerms();
     const received = this.#received.get(member);
-    return received?.isPresent === true ? received.report : null;
+    return received?.isCurrent === true ? received.report : null;
   }
 
   /** Returns the root hashes reported for the checkpoint at index `marker`. */
-  of(marker: Index): ReadonlyMap<MemberKey, ChunkName> {
+  rootsAt(marker: Index): ReadonlyMap<MemberKey, ChunkName> {
     this.#forgetOtherTerms();
     const roots = new Map<MemberKey, ChunkName>();
     for (const [key, { report }] of this.#received) {
@@ -128,7 +128,7 @@ export class Reports {
   }
 
   /** The highest index for which a member has requested a checkpoint. */
-  get wanted(): Index {
+  get wantedIndex(): Index {
     this.#forgetOtherTerms();
     let wanted = 0 as Index;
     for (const { report } of this.#received.values()) if (report.wanted > wanted) wanted = report.wanted;
@@ -138,7 +138,7 @@ export class Reports {
   /** Drops the reports of earlier terms, which may be outdated. Members send them again. */
   #forgetOtherTerms(): void {
     const { term } = this.#context.consensus;
-    if (this.#ledIn !== term) this.#received.clear();
-    this.#ledIn = term;
+    if (this.#receivedTerm !== term) this.#received.clear();
+    this.#receivedTerm = term;
   }
 }

@@ -11,16 +11,16 @@ import {
   wrongResult,
 } from '@smalti/core';
 import { type GroupMessage, MAX_ADDRESSES } from '@smalti/wire';
-import { because } from '../api/errors.ts';
+import { errorWithCause } from '../api/errors.ts';
 import type { CallOptions } from '../api/options.ts';
 import { waitFor } from '../api/wait-for.ts';
 import { Retry } from '../async/retry.ts';
 import type { GroupContext } from '../context/context.ts';
 import type { RuntimeOptions } from '../context/runtime-options.ts';
-import { type ChangeRefusal, isNamed, type MemberChange } from '../engine/membership/membership.ts';
+import { type ChangeRefusal, type MemberChange, matchesKeyOrId } from '../engine/membership/membership.ts';
 import type { ChangePlanner, PlannedRequest, Retirement } from './change-planner.ts';
 import type { DepartureAnswer, DepartureQueue } from './departure-queue.ts';
-import { bodyOfChange, changeOfBody } from './member-codec.ts';
+import { decodeChange, encodeChange } from './member-codec.ts';
 
 type RequestBody = Extract<GroupMessage, { type: 'member-request' }>;
 type ReplyBody = Extract<GroupMessage, { type: 'member-reply' }>;
@@ -41,12 +41,12 @@ export interface RequestOptions extends CallOptions {
 }
 
 /** Supplies member addresses to {@link MemberRequests}, and receives the addresses found in replies. */
-export interface MemberPlaces {
+export interface MemberAddresses {
   bonded(): readonly MemberKey[];
   /** Returns true if this connected peer runs a release that supports only `change` and `transfer` requests. */
   isOlder(key: MemberKey): boolean;
   /** Returns the known member addresses, those of connected members first. */
-  places(): readonly string[];
+  addresses(): readonly string[];
   /** Receives member addresses that a peer reported. */
   found(addresses: readonly string[]): void;
   /** Returns false for a wildcard address, which does not identify one host. */
@@ -56,19 +56,19 @@ export interface MemberPlaces {
 }
 
 /** A local request that waits for the leader. */
-interface Asked {
+interface PendingRequest {
   readonly id: number;
   readonly request: MemberRequest;
   readonly retryAfter: readonly string[];
   /** Records the reason why the request has not succeeded yet. */
   readonly delayed: (why: string, reason: string) => void;
   /** The leader at the time of the request, or, if there was none, the first leader after the request. */
-  ledBy: MemberKey | null;
+  firstLeader: MemberKey | null;
   readonly settle: (error: SmaltiError | null, index: Index) => void;
 }
 
 /** Leader only: a request in progress, with its sender. */
-interface Begun {
+interface RequestInProgress {
   /** Null for a local request. */
   readonly from: MemberKey | null;
   readonly id: number;
@@ -77,7 +77,7 @@ interface Begun {
 }
 
 /** Temporary refusals, after which the request is retried until its timeout. */
-const PASSING = new Set([
+const TRANSIENT_REFUSALS = new Set([
   'not-leader',
   'not-ready',
   'pending',
@@ -87,10 +87,10 @@ const PASSING = new Set([
 ]);
 
 /** The id of a request that only asks for the members' addresses. */
-const SEARCH = 0;
+const ADDRESS_QUERY_ID = 0;
 
 /** The maximum number of requests in progress. The oldest is dropped first, and its sender retries. */
-const MAX_BEGUN = 1_024;
+const MAX_IN_PROGRESS = 1_024;
 
 /**
  * Carries membership requests to the leader, and its replies back. A request describes the desired state, so it is idempotent. It is
@@ -101,34 +101,34 @@ export class MemberRequests {
     GroupContext,
     'self' | 'platform' | 'consensus' | 'send' | 'wake' | 'offlineReason'
   >;
-  readonly #places: MemberPlaces;
-  readonly #planner: Pick<ChangePlanner, 'serve' | 'successor'>;
+  readonly #addresses: MemberAddresses;
+  readonly #planner: Pick<ChangePlanner, 'startRequestedChange' | 'successor'>;
   readonly #departures: DepartureQueue;
   readonly #tickets: Pick<RuntimeOptions, 'ticket' | 'checkJoiner'>;
   /** The requests whose tickets are being checked, by sender. */
   readonly #checking = new Map<MemberKey, RequestBody>();
   readonly #retry: Retry;
-  readonly #asked = new Map<number, Asked>();
-  #begun: Begun[] = [];
-  #ids = 0;
+  readonly #pending = new Map<number, PendingRequest>();
+  #inProgress: RequestInProgress[] = [];
+  #lastRequestId = 0;
 
   constructor(
     context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'send' | 'wake' | 'offlineReason'>,
     everyMs: number,
-    places: MemberPlaces,
-    planner: Pick<ChangePlanner, 'serve' | 'successor'>,
+    places: MemberAddresses,
+    planner: Pick<ChangePlanner, 'startRequestedChange' | 'successor'>,
     departures: DepartureQueue,
     tickets: Pick<RuntimeOptions, 'ticket' | 'checkJoiner'>,
   ) {
     this.#departures = departures;
     this.#tickets = tickets;
     this.#context = context;
-    this.#places = places;
+    this.#addresses = places;
     this.#planner = planner;
     this.#retry = new Retry(context.platform.clock, everyMs, () => {
       this.#failTimedOutTransfers();
-      for (const asked of [...this.#asked.values()]) this.#pursue(asked);
-      this.#arm();
+      for (const asked of [...this.#pending.values()]) this.#sendOrServe(asked);
+      this.#armTimer();
     });
   }
 
@@ -142,50 +142,65 @@ export class MemberRequests {
     const { timeoutMs = DEFAULT_CALL_TIMEOUT_MS } = options;
     let last = 'no leader responded';
     const late = (): SmaltiError =>
-      because(
+      errorWithCause(
         'TIMEOUT',
         `timed out, and may still take effect: ${last}`,
         'unknown',
         this.#context.offlineReason(),
       );
     const { clock } = this.#context.platform;
-    return waitFor(clock, { ...options, timeoutMs }, { outcome: 'unknown', late }, (resolve, reject) => {
-      this.#ids += 1;
-      const asked: Asked = {
-        id: this.#ids,
-        request,
-        ledBy: null,
-        retryAfter: options.retryAfter ?? [],
-        delayed: (why, reason) => {
-          last = why;
-          options.delayed?.(why, reason);
-        },
-        settle: (error, index) => {
-          this.#asked.delete(asked.id);
-          if (error === null) resolve(index);
-          else reject(error);
-        },
-      };
-      this.#asked.set(asked.id, asked);
-      this.#pursue(asked);
-      this.#arm();
-      return () => this.#asked.delete(asked.id);
-    });
+    return waitFor(
+      clock,
+      { ...options, timeoutMs },
+      { outcome: 'unknown', timeoutError: late },
+      (resolve, reject) => {
+        this.#lastRequestId += 1;
+        const asked: PendingRequest = {
+          id: this.#lastRequestId,
+          request,
+          firstLeader: null,
+          retryAfter: options.retryAfter ?? [],
+          delayed: (why, reason) => {
+            last = why;
+            options.delayed?.(why, reason);
+          },
+          settle: (error, index) => {
+            this.#pending.delete(asked.id);
+            if (error === null) resolve(index);
+            else reject(error);
+          },
+        };
+        this.#pending.set(asked.id, asked);
+        this.#sendOrServe(asked);
+        this.#armTimer();
+        return () => this.#pending.delete(asked.id);
+      },
+    );
   }
 
   /** Asks all connected peers for the members' addresses. Used while this node has no leader, because its log may be out of date. */
-  search(): void {
-    const body = bodyOfRequest(SEARCH, { type: 'change', changes: [], force: false });
-    for (const to of this.#places.bonded()) this.#context.send(to, body);
+  queryAddresses(): void {
+    const body = encodeRequest(ADDRESS_QUERY_ID, { type: 'change', changes: [], force: false });
+    for (const to of this.#addresses.bonded()) this.#context.send(to, body);
   }
 
   /** Handles a peer's request. @throws DecodeError if it is malformed. */
   received(from: MemberKey, body: RequestBody): void {
-    if (body.id === SEARCH && this.#context.consensus.leads && !this.#knows(memberId(from))) {
-      this.#reply(from, SEARCH, 'not-a-member', `the group has no member ${memberId(from)}`, 0 as Index);
+    if (
+      body.id === ADDRESS_QUERY_ID &&
+      this.#context.consensus.leads &&
+      !this.#hasMemberWithId(memberId(from))
+    ) {
+      this.#reply(
+        from,
+        ADDRESS_QUERY_ID,
+        'not-a-member',
+        `the group has no member ${memberId(from)}`,
+        0 as Index,
+      );
       return;
     }
-    const request = this.#requestOf(body);
+    const request = this.#decodeRequest(body);
     if (this.#needsTicket(from, request)) void this.#serveIfAdmitted(from, body, request);
     else this.#serve(from, body.id, request);
   }
@@ -193,7 +208,7 @@ export class MemberRequests {
   /** A member needs no ticket, so an expired ticket never affects a member. */
   #needsTicket(from: MemberKey, request: MemberRequest): boolean {
     const { leads, configuration } = this.#context.consensus;
-    if (this.#tickets.checkJoiner === undefined || !leads || addedBy(request).length === 0) return false;
+    if (this.#tickets.checkJoiner === undefined || !leads || addedIds(request).length === 0) return false;
     return !membersOf(configuration).some((member) => keyOf(member) === from);
   }
 
@@ -203,7 +218,7 @@ export class MemberRequests {
     this.#checking.set(from, body);
     let refusal: string | null = null;
     try {
-      for (const id of addedBy(request)) {
+      for (const id of addedIds(request)) {
         const result: unknown = await this.#tickets.checkJoiner?.(id, body.ticket ?? '');
         // A check that was written as a predicate, or returns its error, must not admit a node that it meant to refuse.
         if (result === false || result instanceof Error)
@@ -219,13 +234,13 @@ export class MemberRequests {
     this.#context.wake();
   }
 
-  #requestOf(body: RequestBody): MemberRequest {
+  #decodeRequest(body: RequestBody): MemberRequest {
     const { force, remove = false, targetVoters } = body;
     if (body.transfer) return { type: 'transfer', to: body.to };
     if (body.retire) return { type: 'retire', remove, force };
     if (body.checkReserve) return { type: 'check-reserve' };
     if (targetVoters !== undefined) return { type: 'set-voters', count: targetVoters };
-    const changes = body.changes.map(changeOfBody).map((change) => this.#placed(change));
+    const changes = body.changes.map(decodeChange).map((change) => this.#dropWildcardAddress(change));
     const own = body.own === true ? { asOf: body.asOf ?? (0 as Index) } : {};
     return { type: 'change', changes, force, ...own };
   }
@@ -236,37 +251,39 @@ export class MemberRequests {
    */
   removed(at: Index): boolean {
     const { self } = this.#context;
-    const own = [...this.#asked.values()].filter(({ request }) => removes(request, self));
+    const own = [...this.#pending.values()].filter(({ request }) => removes(request, self));
     for (const asked of own) asked.settle(null, at);
     return own.length > 0;
   }
 
   /** Drops a wildcard address, which a node of an older release may send. */
-  #placed(change: MemberChange): MemberChange {
-    if (change.type !== 'add' || this.#places.isPlace(change.member.address)) return change;
+  #dropWildcardAddress(change: MemberChange): MemberChange {
+    if (change.type !== 'add' || this.#addresses.isPlace(change.member.address)) return change;
     return { ...change, member: { ...change.member, address: '' } };
   }
 
-  answered(body: ReplyBody): void {
-    this.#places.found(body.addresses);
-    if (body.id === SEARCH && body.refusal === 'not-a-member') this.#places.unknown();
-    this.#answer(body.id, body.refusal, body.text, body.index);
+  handleReply(body: ReplyBody): void {
+    this.#addresses.found(body.addresses);
+    if (body.id === ADDRESS_QUERY_ID && body.refusal === 'not-a-member') this.#addresses.unknown();
+    this.#settlePending(body.id, body.refusal, body.text, body.index);
   }
 
   /** Completes the requests that a committed, non-joint configuration fulfils, and starts the next departure. */
-  changed(configuration: Configuration, index: Index, committed: boolean): void {
+  onConfiguration(configuration: Configuration, index: Index, committed: boolean): void {
     if (!committed || configuration.outgoing.length > 0) return;
-    const done = this.#begun.filter((begun) => begun.request.type !== 'transfer' && begun.index <= index);
-    this.#begun = this.#begun.filter((begun) => !done.includes(begun));
+    const done = this.#inProgress.filter(
+      (begun) => begun.request.type !== 'transfer' && begun.index <= index,
+    );
+    this.#inProgress = this.#inProgress.filter((begun) => !done.includes(begun));
     for (const begun of done) this.#reply(begun.from, begun.id, '', '', index);
     this.#concludeDepartures(this.#departures.resume());
   }
 
   /** Refuses all requests in progress after a change of leader. Their senders retry with the next leader. */
-  deposed(): void {
+  onLeaderChanged(): void {
     this.#departures.clear();
-    const begun = this.#begun;
-    this.#begun = [];
+    const begun = this.#inProgress;
+    this.#inProgress = [];
     for (const { from, id } of begun) {
       this.#reply(from, id, 'not-leader', 'the leader changed meanwhile', 0 as Index);
     }
@@ -276,95 +293,106 @@ export class MemberRequests {
   rebonded(peer: MemberKey): void {
     this.#checking.delete(peer);
     this.#departures.drop(peer);
-    this.#begun = this.#begun.filter((begun) => begun.from !== peer);
+    this.#inProgress = this.#inProgress.filter((begun) => begun.from !== peer);
     // The newly connected peer may be the leader that local requests have been waiting for.
     if (this.#context.consensus.leader !== null) return;
-    for (const asked of [...this.#asked.values()]) this.#pursue(asked);
+    for (const asked of [...this.#pending.values()]) this.#sendOrServe(asked);
   }
 
   close(make: () => SmaltiError): void {
     this.#retry.close();
     this.#checking.clear();
-    for (const asked of [...this.#asked.values()]) asked.settle(make(), 0 as Index);
+    for (const asked of [...this.#pending.values()]) asked.settle(make(), 0 as Index);
   }
 
-  #arm(): void {
-    if (this.#asked.size > 0 || this.#begun.length > 0) this.#retry.later();
+  #armTimer(): void {
+    if (this.#pending.size > 0 || this.#inProgress.length > 0) this.#retry.schedule();
   }
 
   /** Fails the leadership transfers that have timed out. */
   #failTimedOutTransfers(): void {
     if (!this.#context.consensus.leads || this.#context.consensus.view?.transferTo !== null) return;
-    const failed = this.#begun.filter((begun) => begun.request.type === 'transfer');
-    this.#begun = this.#begun.filter((begun) => begun.request.type !== 'transfer');
+    const failed = this.#inProgress.filter((begun) => begun.request.type === 'transfer');
+    this.#inProgress = this.#inProgress.filter((begun) => begun.request.type !== 'transfer');
     for (const { from, id } of failed) {
       this.#reply(from, id, 'no-successor', 'the leadership transfer timed out', 0 as Index);
     }
   }
 
-  #pursue(asked: Asked): void {
+  #sendOrServe(asked: PendingRequest): void {
     const { id, request } = asked;
     if (request.type === 'transfer' && this.#isHandedOver(asked, request.to)) {
       asked.settle(null, 0 as Index);
       return;
     }
     if (this.#context.consensus.leads) {
-      if (!this.#begun.some((begun) => begun.from === null && begun.id === id))
+      if (!this.#inProgress.some((begun) => begun.from === null && begun.id === id))
         this.#serve(null, id, request);
       return;
     }
-    const ticket = addedBy(request).length > 0 ? { ticket: this.#tickets.ticket } : {};
+    const ticket = addedIds(request).length > 0 ? { ticket: this.#tickets.ticket } : {};
     for (const to of this.#whomToAsk(asked)) {
-      const sent = this.#places.isOlder(to) ? forOlderRelease(request, this.#context.self) : request;
-      if (sent !== null) this.#context.send(to, { ...bodyOfRequest(id, sent), ...ticket });
+      const sent = this.#addresses.isOlder(to) ? forOlderRelease(request, this.#context.self) : request;
+      if (sent !== null) this.#context.send(to, { ...encodeRequest(id, sent), ...ticket });
       else if (to === this.#context.consensus.leader) {
         const text = `the leader, ${memberId(to)}, runs release 0.2.0 or older: upgrade it first`;
-        this.#answer(id, 'older-member', text, 0 as Index);
+        this.#settlePending(id, 'older-member', text, 0 as Index);
       }
     }
   }
 
-  #whomToAsk({ request, ledBy }: Asked): readonly MemberKey[] {
+  #whomToAsk({ request, firstLeader }: PendingRequest): readonly MemberKey[] {
     const { leader } = this.#context.consensus;
     if (leader !== null) return [leader];
     if (request.type === 'transfer' && request.to === null) {
       // Ask only the node that led when the transfer was requested. A new leader would transfer leadership again.
-      if (ledBy !== null) return ledBy === this.#context.self ? [] : [ledBy];
+      if (firstLeader !== null) return firstLeader === this.#context.self ? [] : [firstLeader];
       // A member soon learns the leader. If it asked all peers, the next leader could receive the transfer request too.
-      if (this.#knows(memberId(this.#context.self))) return [];
+      if (this.#hasMemberWithId(memberId(this.#context.self))) return [];
     }
     // A non-member does not learn the leader, so it asks all peers.
-    return this.#places.bonded();
+    return this.#addresses.bonded();
   }
 
   /**
    * Returns true if the transfer's target leads. If the transfer has no target, returns true if the leader has changed since the
    * request.
    */
-  #isHandedOver(asked: Asked, to: string | null): boolean {
+  #isHandedOver(asked: PendingRequest, to: string | null): boolean {
     const now = this.#context.consensus.leads ? this.#context.self : this.#context.consensus.leader;
     if (now === null) return false;
-    if (to !== null) return isCalled(now, to);
-    asked.ledBy ??= now;
-    return now !== asked.ledBy;
+    if (to !== null) return isKeyOrIdOf(now, to);
+    asked.firstLeader ??= now;
+    return now !== asked.firstLeader;
   }
 
   #serve(from: MemberKey | null, id: number, request: MemberRequest): void {
-    if (this.#begun.some((begun) => begun.from === from && begun.id === id)) return;
+    if (this.#inProgress.some((begun) => begun.from === from && begun.id === id)) return;
     const key = from ?? this.#context.self;
     if (request.type === 'retire') this.#concludeDepartures(this.#departures.add({ ...request, key, id }));
-    else if (request.type === 'transfer') this.#conclude(from, id, request, this.#transfer(request.to));
-    else this.#conclude(from, id, request, this.#planner.serve(key, request));
+    else if (request.type === 'transfer')
+      this.#replyOrAwaitCommit(from, id, request, this.#transfer(request.to));
+    else this.#replyOrAwaitCommit(from, id, request, this.#planner.startRequestedChange(key, request));
   }
 
   #concludeDepartures(answers: readonly DepartureAnswer[]): void {
     for (const [{ key, id, remove, force }, answer] of answers) {
-      this.#conclude(key === this.#context.self ? null : key, id, { type: 'retire', remove, force }, answer);
+      this.#replyOrAwaitCommit(
+        key === this.#context.self ? null : key,
+        id,
+        { type: 'retire', remove, force },
+        answer,
+      );
     }
   }
 
   /** Replies to a request, or keeps it until its change is committed. */
-  #conclude(from: MemberKey | null, id: number, request: MemberRequest, answer: ChangeRefusal | Index): void {
+  #replyOrAwaitCommit(
+    from: MemberKey | null,
+    id: number,
+    request: MemberRequest,
+    answer: ChangeRefusal | Index,
+  ): void {
     if (typeof answer !== 'number') {
       this.#reply(from, id, answer.reason, answer.text, answer.at ?? (0 as Index));
       return;
@@ -373,46 +401,47 @@ export class MemberRequests {
       this.#reply(from, id, '', '', answer);
       return;
     }
-    this.#begun.push({ from, id, request, index: answer });
-    if (this.#begun.length > MAX_BEGUN) this.#begun.shift();
-    this.#arm();
+    this.#inProgress.push({ from, id, request, index: answer });
+    if (this.#inProgress.length > MAX_IN_PROGRESS) this.#inProgress.shift();
+    this.#armTimer();
   }
 
   /** Returns true if the request needed no change, or completed immediately. */
   #isDone(request: MemberRequest, index: Index): boolean {
     if (request.type === 'transfer')
-      return this.#context.consensus.leads && isCalled(this.#context.self, request.to);
+      return this.#context.consensus.leads && isKeyOrIdOf(this.#context.self, request.to);
     const { view } = this.#context.consensus;
     return view !== null && !view.changing && index <= view.configurationIndex;
   }
 
   /** Returns true if the local configuration has a member with this id, in any incarnation. */
-  #knows(id: PeerId): boolean {
+  #hasMemberWithId(id: PeerId): boolean {
     return membersOf(this.#context.consensus.configuration).some((member) => member.id === id);
   }
 
   #transfer(to: string | null): ChangeRefusal | Index {
     const leads = this.#context.consensus.leads;
-    if (leads && isCalled(this.#context.self, to)) return 0 as Index;
+    if (leads && isKeyOrIdOf(this.#context.self, to)) return 0 as Index;
     const text = this.#context.consensus.transfer(to ?? this.#planner.successor());
     return text === null ? (0 as Index) : { reason: leads ? 'no-successor' : 'not-leader', text };
   }
 
   #reply(from: MemberKey | null, id: number, refusal: string, text: string, index: Index): void {
     if (from === null) {
-      this.#answer(id, refusal, text, index);
+      this.#settlePending(id, refusal, text, index);
       return;
     }
-    const isSent = refusal === 'not-leader' || id === SEARCH;
-    const addresses = isSent ? this.#places.places().slice(0, MAX_ADDRESSES) : [];
+    const isSent = refusal === 'not-leader' || id === ADDRESS_QUERY_ID;
+    const addresses = isSent ? this.#addresses.addresses().slice(0, MAX_ADDRESSES) : [];
     this.#context.send(from, { type: 'member-reply', id, refusal, text, index, addresses });
   }
 
-  #answer(id: number, refusal: string, text: string, index: Index): void {
-    const asked = this.#asked.get(id);
+  #settlePending(id: number, refusal: string, text: string, index: Index): void {
+    const asked = this.#pending.get(id);
     if (asked === undefined) return;
     if (refusal === '') asked.settle(null, index);
-    else if (PASSING.has(refusal) || asked.retryAfter.includes(refusal)) asked.delayed(text, refusal);
+    else if (TRANSIENT_REFUSALS.has(refusal) || asked.retryAfter.includes(refusal))
+      asked.delayed(text, refusal);
     else {
       const details = { reason: refusal, ...(index > 0 ? { asOf: index } : {}) };
       asked.settle(
@@ -424,12 +453,12 @@ export class MemberRequests {
 }
 
 /** Returns true if `node` equals `key`, or the node id within `key`. */
-function isCalled(key: MemberKey, node: string | null): boolean {
+function isKeyOrIdOf(key: MemberKey, node: string | null): boolean {
   return key === node || memberId(key) === node;
 }
 
 /** Returns the ids of the nodes that a request adds. */
-function addedBy(request: MemberRequest): PeerId[] {
+function addedIds(request: MemberRequest): PeerId[] {
   if (request.type !== 'change') return [];
   return request.changes.flatMap((change) => (change.type === 'add' ? [change.member.id] : []));
 }
@@ -437,7 +466,9 @@ function addedBy(request: MemberRequest): PeerId[] {
 function removes(request: MemberRequest, key: MemberKey): boolean {
   if (request.type === 'retire') return request.remove;
   if (request.type !== 'change') return false;
-  return request.changes.some((each) => each.type === 'remove' && isNamed(key, memberId(key), each.node));
+  return request.changes.some(
+    (each) => each.type === 'remove' && matchesKeyOrId(key, memberId(key), each.node),
+  );
 }
 
 /**
@@ -455,12 +486,12 @@ function forOlderRelease(request: MemberRequest, self: MemberKey): MemberRequest
   };
 }
 
-function bodyOfRequest(id: number, request: MemberRequest): RequestBody {
+function encodeRequest(id: number, request: MemberRequest): RequestBody {
   const body = { type: 'member-request', id, changes: [], force: false, transfer: false, to: null } as const;
   switch (request.type) {
     case 'change': {
       const own = request.asOf === undefined ? {} : { own: true, asOf: request.asOf };
-      return { ...body, changes: request.changes.map(bodyOfChange), force: request.force, ...own };
+      return { ...body, changes: request.changes.map(encodeChange), force: request.force, ...own };
     }
     case 'transfer':
       return { ...body, transfer: true, to: request.to };

@@ -15,9 +15,9 @@ const MAX_PAUSE_FACTOR = 30;
 
 /** The services that {@link MemberStalls} needs from its group. */
 interface StallContext extends Pick<GroupContext, 'self' | 'platform' | 'applied' | 'note' | 'wake'> {
-  readonly presences: Pick<Presences, 'own' | 'of' | 'announce'>;
+  readonly presences: Pick<Presences, 'own' | 'stateOf' | 'announce'>;
   readonly events: Pick<GroupEvents, 'emit'>;
-  readonly health: Pick<Health, 'answers'>;
+  readonly health: Pick<Health, 'isReadable'>;
 }
 
 type StallDriver = Pick<Driver, 'leads' | 'leader' | 'configuration' | 'step' | 'transfer'>;
@@ -29,7 +29,7 @@ export class MemberStalls {
   readonly #timing: ElectionTiming;
   readonly #stalled = new Set<MemberKey>();
   /** Limits the rate at which this node announces its applied index. */
-  readonly #offer: Retry;
+  readonly #announceTimer: Retry;
   #transfers = 0;
   #transferAt = 0;
 
@@ -37,8 +37,8 @@ export class MemberStalls {
     this.#context = context;
     this.#driver = driver;
     this.#timing = timing;
-    this.#offer = new Retry(context.platform.clock, timing.heartbeatMs, () =>
-      context.presences.announce({ applied: this.#offeredIndex() }),
+    this.#announceTimer = new Retry(context.platform.clock, timing.heartbeatMs, () =>
+      context.presences.announce({ applied: this.#appliedIndexToAnnounce() }),
     );
   }
 
@@ -52,7 +52,7 @@ export class MemberStalls {
   }
 
   /** Acts on this node's verdict. Called after each sample of its progress. */
-  judged(stall: StallStatus | null): void {
+  onOwnVerdict(stall: StallStatus | null): void {
     const { self, presences } = this.#context;
     if ((stall !== null) !== this.has(self)) {
       presences.announce({ stalled: stall !== null });
@@ -67,7 +67,7 @@ export class MemberStalls {
   /** Called when a member's presence may have changed. */
   update(member: MemberKey): void {
     const { presences, events } = this.#context;
-    const { stalled = false } = presences.of(member);
+    const { stalled = false } = presences.stateOf(member);
     if (stalled === this.has(member)) return;
     if (stalled) this.#stalled.add(member);
     else this.#stalled.delete(member);
@@ -78,18 +78,19 @@ export class MemberStalls {
 
   /** Called at the end of each event loop turn. */
   poll(): void {
-    if (this.#offeredIndex() !== (this.#context.presences.own.applied ?? 0)) this.#offer.later();
+    if (this.#appliedIndexToAnnounce() !== (this.#context.presences.own.applied ?? 0))
+      this.#announceTimer.schedule();
   }
 
   close(): void {
-    this.#offer.close();
+    this.#announceTimer.close();
   }
 
   /** Returns the applied index if the leader is stalled and this node is healthy; otherwise 0. */
-  #offeredIndex(): Index {
+  #appliedIndexToAnnounce(): Index {
     const { leader } = this.#driver;
     const { self, health } = this.#context;
-    const isWanted = leader !== null && this.has(leader) && !this.has(self) && health.answers;
+    const isWanted = leader !== null && this.has(leader) && !this.has(self) && health.isReadable;
     return isWanted ? this.#context.applied().index : (0 as Index);
   }
 
@@ -109,7 +110,8 @@ export class MemberStalls {
       .map(keyOf)
       .filter(
         (key) =>
-          !presences.of(key).leaving && (presences.of(key).applied ?? 0) > /* mark: successor-is-ahead */ own,
+          !presences.stateOf(key).leaving &&
+          (presences.stateOf(key).applied ?? 0) > /* mark: successor-is-ahead */ own,
       );
     // The first choice may be unable to win, so each try begins with another voter.
     const order = [...ahead.slice(this.#transfers % ahead.length), ...ahead];

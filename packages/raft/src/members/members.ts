@@ -57,7 +57,7 @@ export class GroupMembers implements Members {
   }
 
   async add(member: NewMember, options?: ChangeOptions): Promise<Index> {
-    return this.change([{ type: 'add', member: checked(member, this.#transport) }], options);
+    return this.change([{ type: 'add', member: parseNewMember(member, this.#transport) }], options);
   }
 
   async promote(node: string, options?: ChangeOptions): Promise<Index> {
@@ -77,32 +77,39 @@ export class GroupMembers implements Members {
       const text = `invalid change of the members: expected an array of { type: 'add', member } or { type, node }, where node is a string and type one of ${NODE_CHANGES.join(', ')}`;
       throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
     }
-    return this.#order('members', describeChanges(changes), options, () => this.#change(changes, options));
+    return this.#runAdminOperation('members', describeChanges(changes), options, () =>
+      this.#change(changes, options),
+    );
   }
 
   async transfer(to?: string, options: AdminOperationOptions = {}): Promise<void> {
-    return this.#order('transfer', `transfer to ${to ?? 'the most up-to-date voter'}`, options, async () => {
-      if (to !== undefined) checkName(to);
-      await this.#requests.ask({ type: 'transfer', to: to ?? null }, options);
-    });
+    return this.#runAdminOperation(
+      'transfer',
+      `transfer to ${to ?? 'the most up-to-date voter'}`,
+      options,
+      async () => {
+        if (to !== undefined) checkName(to);
+        await this.#requests.ask({ type: 'transfer', to: to ?? null }, options);
+      },
+    );
   }
 
   async setVoters(count: number, options: AdminOperationOptions = {}): Promise<Index> {
-    return this.#order('members', `set the voters to ${count}`, options, () => {
+    return this.#runAdminOperation('members', `set the voters to ${count}`, options, () => {
       checkVoters(count);
       return this.#requests.ask({ type: 'set-voters', count }, options);
     });
   }
 
   async leave(options: LeaveOptions = {}): Promise<void> {
-    return this.#order('members', 'leave', options, () => this.#lifecycle.leave(options));
+    return this.#runAdminOperation('members', 'leave', options, () => this.#lifecycle.leave(options));
   }
 
   async init(options: AdminOperationOptions = {}): Promise<ClusterId> {
-    return this.#order('members', 'init', options, () => this.#lifecycle.init(options));
+    return this.#runAdminOperation('members', 'init', options, () => this.#lifecycle.init(options));
   }
 
-  #order<T>(
+  #runAdminOperation<T>(
     order: AdminOperation['order'],
     detail: string,
     options: AdminOperationOptions,
@@ -122,7 +129,7 @@ export class GroupMembers implements Members {
       throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
     }
     for (const change of changes) {
-      if (change.type === 'add') checked(change.member, this.#transport);
+      if (change.type === 'add') parseNewMember(change.member, this.#transport);
       else checkName(change.node);
     }
     return this.#requests.ask({ type: 'change', changes, force: options.force ?? false }, options);
@@ -130,7 +137,7 @@ export class GroupMembers implements Members {
 }
 
 /** Returns true if a member may be listed at this address. An empty address marks a node that cannot be dialled. */
-export function isPlace(transport: Pick<Transport, 'isPlace'>, address: string): boolean {
+export function isListableAddress(transport: Pick<Transport, 'isPlace'>, address: string): boolean {
   return address === '' || (transport.isPlace?.(address) ?? true);
 }
 
@@ -148,11 +155,11 @@ function checkName(node: string): void {
 }
 
 /** @throws SmaltiError `BAD_OPTION` if the member is invalid. */
-function checked(member: NewMember, transport: Pick<Transport, 'isPlace'>): Member {
+function parseNewMember(member: NewMember, transport: Pick<Transport, 'isPlace'>): Member {
   try {
     const { address, preference = 'normal' } = member;
     if (!isAddress(address)) throw new RangeError(`an address must have at most ${MAX_ADDRESS_BYTES} bytes`);
-    if (!isPlace(transport, address)) {
+    if (!isListableAddress(transport, address)) {
       throw new RangeError(`${address} is a wildcard address: give an address that peers can reach`);
     }
     if (!['normal', 'reluctant', 'observer'].includes(preference)) {

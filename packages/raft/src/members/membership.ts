@@ -25,8 +25,8 @@ import { Dialer } from './dialer.ts';
 import { Joiner } from './joiner.ts';
 import { LeaderlessWatch } from './leaderless-watch.ts';
 import type { MemberMemory } from './member-memory.ts';
-import { type MemberPlaces, MemberRequests } from './member-requests.ts';
-import { GroupMembers, isPlace } from './members.ts';
+import { type MemberAddresses, MemberRequests } from './member-requests.ts';
+import { GroupMembers, isListableAddress } from './members.ts';
 import { type MemberFacts, PolicyRunner } from './policy-runner.ts';
 import type { Presences } from './presences.ts';
 import { Readiness } from './readiness.ts';
@@ -63,7 +63,7 @@ export class Membership {
   readonly #bonds: Bonds;
   readonly #joiner: Joiner;
   /** Periodically asks for member addresses while there is no leader, because all known addresses may have changed. */
-  readonly #search: Retry;
+  readonly #addressQueryTimer: Retry;
   readonly #policyRunner: PolicyRunner | null;
   #dialer: Dialer | null = null;
   #isUnknown = false;
@@ -79,18 +79,18 @@ export class Membership {
     this.#context = context;
     this.#options = options;
     this.#bonds = bonds;
-    const places: MemberPlaces = {
+    const places: MemberAddresses = {
       bonded: () => bonds.entries().map(([key]) => key),
-      isOlder: (key) => presences.isOlder(key),
-      places: () => this.#places(),
-      found: (addresses) => this.#dialer?.found(addresses),
-      isPlace: (address) => isPlace(transport, address),
+      isOlder: (key) => presences.mayRunOlderRelease(key),
+      addresses: () => this.#knownAddresses(),
+      found: (addresses) => this.#dialer?.addLearned(addresses),
+      isPlace: (address) => isListableAddress(transport, address),
       unknown,
     };
     const facts: MemberFacts = {
       isFull: (key) => memory.isAtLimit(key),
-      isStalled: (key) => presences.of(key).stalled === true,
-      isLeaving: (key) => presences.of(key).leaving,
+      isStalled: (key) => presences.stateOf(key).stalled === true,
+      isLeaving: (key) => presences.stateOf(key).leaving,
       isEphemeral: (key) => {
         if (key === context.self) return options.ephemeral;
         const stored = context.consensus.configuration.extension?.ephemeral ?? [];
@@ -118,12 +118,12 @@ export class Membership {
     this.#joiner = new Joiner(options, context, this.#requests, everyMs, joining);
     const leaderless = new LeaderlessWatch(timing.electionMaxMs, (text) => context.note('warn', text));
     const isConnected = (key: MemberKey): boolean => key === context.self || bonds.get(key) !== undefined;
-    this.#search = new Retry(platform.clock, timing.electionMaxMs, () => {
-      if (!this.#isLost()) return;
+    this.#addressQueryTimer = new Retry(platform.clock, timing.electionMaxMs, () => {
+      if (!this.#isLeaderless()) return;
       const { configuration, view } = context.consensus;
       if (hasQuorum(configuration, isConnected)) leaderless.record(platform.clock.now(), view?.commit ?? 0);
-      this.#requests.search();
-      this.#searchIfLost();
+      this.#requests.queryAddresses();
+      this.#queryAddressesIfLeaderless();
     });
     this.#policyRunner =
       policy === null
@@ -132,18 +132,18 @@ export class Membership {
   }
 
   /** Returns true while this node knows no leader. */
-  #isLost(): boolean {
+  #isLeaderless(): boolean {
     const { view } = this.#context.consensus;
     return view !== null && view.leader === null && !view.removed;
   }
 
-  #searchIfLost(): void {
-    if (this.#isLost()) this.#search.later();
+  #queryAddressesIfLeaderless(): void {
+    if (this.#isLeaderless()) this.#addressQueryTimer.schedule();
   }
 
   /** True if a leader last reported that the group has no member with this node's id, and this node is not configured to join. */
   get isUnknown(): boolean {
-    return this.#isUnknown && !this.#options.joins;
+    return this.#isUnknown && !this.#options.mayJoin;
   }
 
   /** The reason why the group refused this node's request to join, or null. */
@@ -153,20 +153,20 @@ export class Membership {
 
   /** Starts dialling, once the group is attached to its transport. */
   open(transportGroup: TransportGroup): void {
-    const { named, contacts, identity, transport } = this.#options;
-    const others = [...named].filter(([id]) => id !== identity.node).map(([, address]) => address);
-    const fixed = [...others, ...contacts];
+    const { configuredPeers, joinAddresses, identity, transport } = this.#options;
+    const others = [...configuredPeers].filter(([id]) => id !== identity.node).map(([, address]) => address);
+    const fixed = [...others, ...joinAddresses];
     this.#dialer = new Dialer(transportGroup, identity.node, () => transport.address, fixed);
   }
 
   /** Replaces the dialled addresses that come from discovery. */
   discovered(addresses: readonly string[]): void {
-    this.#dialer?.discovered(addresses);
+    this.#dialer?.setDiscovered(addresses);
   }
 
   /** Asks the leader to add a learner, unless the membership of its id has changed since the configuration at `asOf`. */
   invite(member: Member, asOf: Index): Promise<Index> {
-    const address = isPlace(this.#options.transport, member.address) ? member.address : '';
+    const address = isListableAddress(this.#options.transport, member.address) ? member.address : '';
     const changes = [{ type: 'add', member: { ...member, address } }] as const;
     return this.#requests.ask({ type: 'change', changes, force: false, asOf });
   }
@@ -188,11 +188,11 @@ export class Membership {
 
   /** Called when this node belongs to a cluster. */
   begin(): void {
-    this.#presences.configured();
-    this.readiness.configured();
-    this.#dialer?.follow(this.#context.consensus.configuration);
+    this.#presences.onConfiguration();
+    this.readiness.onConfiguration();
+    this.#dialer?.updateMembers(this.#context.consensus.configuration);
     this.#joiner.begin();
-    this.#searchIfLost();
+    this.#queryAddressesIfLeaderless();
   }
 
   /** Handles a new peer connection. */
@@ -209,48 +209,50 @@ export class Membership {
   }
 
   /** Handles a configuration change. Called after the engine step in which it happened. */
-  changed({ configuration, index, committed }: ConfigurationEvent): void {
-    this.#dialer?.follow(configuration);
-    this.#requests.changed(configuration, index, committed);
+  onConfiguration({ configuration, index, committed }: ConfigurationEvent): void {
+    this.#dialer?.updateMembers(configuration);
+    this.#requests.onConfiguration(configuration, index, committed);
     this.#joiner.changed();
-    this.#presences.configured();
-    this.readiness.configured();
-    this.#planner.changed(configuration, committed);
+    this.#presences.onConfiguration();
+    this.readiness.onConfiguration();
+    this.#planner.onConfiguration(configuration, committed);
   }
 
   /** Handles a change of role, leader or term. */
-  role(term: Term): void {
+  onRoleChanged(term: Term): void {
     const { leads, leader } = this.#context.consensus;
-    this.#policyRunner?.led(leads);
+    this.#policyRunner?.onLeadershipChanged(leads);
     // A change that began in an earlier term may have been truncated.
-    if (!leads || term !== this.#term) this.#requests.deposed();
+    if (!leads || term !== this.#term) this.#requests.onLeaderChanged();
     this.#term = term;
     this.#planner.storeSettings();
     // A leader replicates to this node only if the leader knows this node's id.
     if (leads || leader !== null) this.#isUnknown = false;
     this.#joiner.changed();
-    this.#searchIfLost();
+    this.#queryAddressesIfLeaderless();
   }
 
   /** @throws DecodeError if the message is malformed. */
   received(from: MemberKey, body: Extract<GroupMessage, { type: 'member-request' | 'member-reply' }>): void {
     if (body.type === 'member-request') this.#requests.received(from, body);
-    else this.#requests.answered(body);
+    else this.#requests.handleReply(body);
   }
 
   close(make: () => SmaltiError): void {
     this.#policyRunner?.close();
     this.#planner.close();
     this.#joiner.close();
-    this.#search.close();
+    this.#addressQueryTimer.close();
     this.#requests.close(make);
   }
 
   /** Returns the addresses that connected members advertise, and then those in the log, which may be outdated. */
-  #places(): readonly string[] {
+  #knownAddresses(): readonly string[] {
     const members = membersOf(this.#context.consensus.configuration);
     const bonded = members.map((member) => this.#bonds.get(keyOf(member))?.peer.address ?? '');
     const places = new Set([...bonded, ...members.map(({ address }) => address)]);
-    return [...places].filter((address) => address !== '' && isPlace(this.#options.transport, address));
+    return [...places].filter(
+      (address) => address !== '' && isListableAddress(this.#options.transport, address),
+    );
   }
 }

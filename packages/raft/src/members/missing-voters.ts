@@ -12,9 +12,9 @@ export function describeMissingVoters(
   const missing = short.filter((member) => !isThere(keyOf(member)));
   const count = short.length - missing.length;
   const are = count === 1 ? 'is' : 'are';
-  return `${count} of ${short.length} voting members ${are} not a majority, and this node cannot reach ${missing.map(show).join(', ')}`;
+  return `${count} of ${short.length} voting members ${are} not a majority, and this node cannot reach ${missing.map(formatMember).join(', ')}`;
 }
 
-function show({ id, address }: Member): string {
+function formatMember({ id, address }: Member): string {
   return address === '' ? id : `${id} at ${address}`;
 }

@@ -46,17 +46,17 @@ export function isCaughtUp(view: EngineView, peer: PeerView | null): boolean {
 export class PolicyRunner {
   readonly #context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'note'>;
   readonly #policy: MembershipPolicy;
-  readonly #everyMs: number;
+  readonly #intervalMs: number;
   readonly #facts: MemberFacts;
   readonly #audit: AuditCallback;
   /** The time since which each member has been silent, stalled, and caught up. */
-  readonly #silent = new Map<MemberKey, number>();
-  readonly #stalled = new Map<MemberKey, number>();
-  readonly #close = new Map<MemberKey, number>();
+  readonly #silentSince = new Map<MemberKey, number>();
+  readonly #stalledSince = new Map<MemberKey, number>();
+  readonly #caughtUpSince = new Map<MemberKey, number>();
   /** The silent voters of which this node has warned. */
   #unreplaced: readonly MemberKey[] = [];
   #timer: Timer | null = null;
-  #refused = '';
+  #lastRefusal = '';
 
   constructor(
     context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'note'>,
@@ -67,42 +67,42 @@ export class PolicyRunner {
   ) {
     this.#context = context;
     this.#policy = policy;
-    this.#everyMs = everyMs;
+    this.#intervalMs = everyMs;
     this.#facts = facts;
     this.#audit = audit;
   }
 
   /** Starts or stops the checks when this node gains or loses leadership. */
-  led(leads: boolean): void {
+  onLeadershipChanged(leads: boolean): void {
     if (!leads) {
       this.#timer?.cancel();
       this.#timer = null;
-      this.#silent.clear();
-      this.#stalled.clear();
-      this.#close.clear();
-    } else if (this.#timer === null) this.#arm();
+      this.#silentSince.clear();
+      this.#stalledSince.clear();
+      this.#caughtUpSince.clear();
+    } else if (this.#timer === null) this.#armTimer();
   }
 
   /** Runs the next check at once. Called when a peer connection ends, so that the member's silence counts from that moment. */
   checkNow(): void {
     if (this.#timer === null) return;
     this.#timer.cancel();
-    this.#arm(0);
+    this.#armTimer(0);
   }
 
-  #arm(afterMs = this.#everyMs): void {
+  #armTimer(afterMs = this.#intervalMs): void {
     this.#timer = this.#context.platform.clock.setTimer(afterMs, () => {
       const { view } = this.#context.consensus;
       if (view === null || view.role !== 'leader') {
-        this.#arm();
+        this.#armTimer();
         return;
       }
-      const others = this.#others(view);
+      const others = this.#otherMemberViews(view);
       // Check less often if all members respond and none awaits promotion, because a node may have many groups to check.
       const isSettled = others.every(({ role, member, silentMs, stalledMs }) => {
         return silentMs === 0 && stalledMs === 0 && (role === 'voter' || member.preference === 'observer');
       });
-      this.#arm(isSettled ? STABLE_INTERVAL_FACTOR * this.#everyMs : this.#everyMs);
+      this.#armTimer(isSettled ? STABLE_INTERVAL_FACTOR * this.#intervalMs : this.#intervalMs);
       this.#runPolicy(view, others);
       if (this.#policy.replacesVoters) this.#warnOfUnreplaced(others);
     });
@@ -125,9 +125,9 @@ export class PolicyRunner {
     if (typeof answer === 'number') {
       this.#context.note('info', `changing the members: ${description}`);
       this.#audit?.({ order: 'members', detail: description, by: 'the policy of the leader', error: null });
-    } else if (description !== this.#refused)
+    } else if (description !== this.#lastRefusal)
       this.#context.note('info', `could not change the members (${description}): ${answer.text}`);
-    this.#refused = typeof answer === 'number' ? '' : description;
+    this.#lastRefusal = typeof answer === 'number' ? '' : description;
   }
 
   /** Warns once for each outage of a durable voter that keeps its vote although an ephemeral learner is ready. */
@@ -135,7 +135,7 @@ export class PolicyRunner {
     const warned = this.#unreplaced;
     const silent = others.filter(
       ({ role, ephemeral, silentMs }) =>
-        role === 'voter' && !ephemeral && silentMs >= UNREPLACED_WARNING_INTERVALS * this.#everyMs,
+        role === 'voter' && !ephemeral && silentMs >= UNREPLACED_WARNING_INTERVALS * this.#intervalMs,
     );
     const hasReserve = others.some(
       ({ role, ephemeral, closeMs }) => role === 'learner' && ephemeral && closeMs > 0,
@@ -158,11 +158,11 @@ export class PolicyRunner {
     return needsForce ? consensus.change(changes, true) : answer;
   }
 
-  #others(view: EngineView): MemberView[] {
+  #otherMemberViews(view: EngineView): MemberView[] {
     const now = this.#context.platform.clock.now();
     const others: MemberView[] = [];
     const members = new Set(membersOf(view.configuration).map(keyOf));
-    for (const since of [this.#silent, this.#stalled, this.#close]) {
+    for (const since of [this.#silentSince, this.#stalledSince, this.#caughtUpSince]) {
       for (const key of since.keys()) if (!members.has(key)) since.delete(key);
     }
     for (const member of membersOf(view.configuration)) {
@@ -173,14 +173,14 @@ export class PolicyRunner {
       const isResponsive = peer?.responsive === true;
       const isClose = isCaughtUp(view, peer);
       const role = isVoter(view.configuration, key) ? 'voter' : 'learner';
-      const silentMs = lasting(this.#silent, key, !isResponsive, now);
-      const closeMs = lasting(this.#close, key, isClose, now);
+      const silentMs = trackDurationMs(this.#silentSince, key, !isResponsive, now);
+      const closeMs = trackDurationMs(this.#caughtUpSince, key, isClose, now);
       others.push({
         key,
         member,
         role,
         silentMs,
-        stalledMs: lasting(this.#stalled, key, this.#facts.isStalled(key), now),
+        stalledMs: trackDurationMs(this.#stalledSince, key, this.#facts.isStalled(key), now),
         lag,
         closeMs,
         full: this.#facts.isFull(key),
@@ -200,7 +200,7 @@ export class PolicyRunner {
 }
 
 /** Returns how long a condition has held, or 0 if it does not hold. */
-function lasting(since: Map<MemberKey, number>, key: MemberKey, holds: boolean, now: number): number {
+function trackDurationMs(since: Map<MemberKey, number>, key: MemberKey, holds: boolean, now: number): number {
   if (!holds) {
     since.delete(key);
     return 0;

@@ -48,15 +48,15 @@ export function autopilot(options: AutopilotOptions = {}): MembershipPolicy {
   return {
     replacesVoters: true,
     decide: (view) =>
-      retire(view) ??
-      restore(view, settings) ??
-      swap(view, settings) ??
-      shrink(view, settings) ??
-      dropClosed(view) ??
-      grow(view, settings) ??
-      evenOut(view, settings) ??
-      reclaim(view, settings) ??
-      forget(view, settings),
+      demoteObserver(view) ??
+      promoteNewIncarnation(view, settings) ??
+      replaceLostVoter(view, settings) ??
+      demoteSurplusVoter(view, settings) ??
+      demoteClosedVoter(view) ??
+      promoteLearners(view, settings) ??
+      makeVoterCountOdd(view, settings) ??
+      moveVoteToDurable(view, settings) ??
+      removeSilentLearners(view, settings),
   };
 }
 
@@ -90,7 +90,7 @@ function mayVote({ role, member, full = false, leaving = false, stalledMs }: Mem
 }
 
 /** Returns the learners that could be promoted now, best first. */
-function reserve(view: MembershipView, settings: Settings): MemberView[] {
+function promotableLearners(view: MembershipView, settings: Settings): MemberView[] {
   return view.others
     .filter((other) => mayVote(other) && other.closeMs >= settings.promoteAfterMs)
     .sort((a, b) => voteRank(a) - voteRank(b) || (a.key < b.key ? -1 : 1));
@@ -108,7 +108,7 @@ export function voteRank(of: Pick<MemberView, 'member' | 'ephemeral' | 'demoted'
  * Returns true if a voter may lose its vote while an ephemeral member gains or keeps one. A durable voter may only after a long outage
  * that it did not announce. Even then, the durable voters keep a majority that they have, so that they can always resume on their own.
  */
-function mayYield(voter: MemberView, view: MembershipView, settings: Settings): boolean {
+function mayLoseVote(voter: MemberView, view: MembershipView, settings: Settings): boolean {
   if (/* mark: may-yield-vote */ voter.ephemeral) return true;
   if (voter.departed || downMs(voter) < Math.max(1, settings.replaceAfterMs)) return false;
   const all = view.configuration.voters.length;
@@ -116,10 +116,10 @@ function mayYield(voter: MemberView, view: MembershipView, settings: Settings): 
 }
 
 /** Returns the voters that may be demoted without a replacement. */
-function dispensable(voters: MemberView[], view: MembershipView, settings: Settings): MemberView[] {
+function dispensableVoters(voters: MemberView[], view: MembershipView, settings: Settings): MemberView[] {
   return countEphemeralVoters(view) === 0
     ? voters
-    : voters.filter((voter) => mayYield(voter, view, settings));
+    : voters.filter((voter) => mayLoseVote(voter, view, settings));
 }
 
 function replacement(voter: MemberKey, learner: MemberKey): MemberChange[] {
@@ -130,15 +130,15 @@ function replacement(voter: MemberKey, learner: MemberKey): MemberChange[] {
 }
 
 /** Demotes a voter whose preference is `observer`. */
-function retire(view: MembershipView): MemberChange[] | null {
+function demoteObserver(view: MembershipView): MemberChange[] | null {
   const { voters } = view.configuration;
   const tired = voters.find((member) => member.preference === 'observer');
   return tired === undefined || voters.length < 2 ? null : [{ type: 'demote', node: keyOf(tired) }];
 }
 
 /** Promotes the new incarnation of a voter that lost its disk. The new incarnation replaces the old one, which can never return. */
-function restore(view: MembershipView, settings: Settings): MemberChange[] | null {
-  for (const { key, member } of reserve(view, settings)) {
+function promoteNewIncarnation(view: MembershipView, settings: Settings): MemberChange[] | null {
+  for (const { key, member } of promotableLearners(view, settings)) {
     const old = votersOf(view).find((voter) => voter.member.id === member.id);
     if (old !== undefined && !old.stalledMs && old.silentMs >= settings.promoteAfterMs)
       return [{ type: 'promote', node: key }];
@@ -147,9 +147,9 @@ function restore(view: MembershipView, settings: Settings): MemberChange[] | nul
 }
 
 /** Returns the learners that could be promoted without displacing a voter of the same id. */
-function newcomers(view: MembershipView, settings: Settings): MemberView[] {
+function learnersWithNewIds(view: MembershipView, settings: Settings): MemberView[] {
   const voters = new Set(view.configuration.voters.map((member) => member.id));
-  return reserve(view, settings).filter(({ member }) => !voters.has(member.id));
+  return promotableLearners(view, settings).filter(({ member }) => !voters.has(member.id));
 }
 
 /** Returns the voters that are not expected back, the lowest rank first. With `isImpatient`, a short silence is enough for any voter. */
@@ -171,9 +171,9 @@ function lostVoters(view: MembershipView, settings: Settings, isImpatient = fals
  * Returns the learners whose promotion would raise the number of voters to the largest odd number that is allowed. A sole ephemeral voter
  * also gets a second one, so that its disk does not acknowledge writes alone. A durable learner takes that vote over instead.
  */
-function growth(view: MembershipView, settings: Settings): MemberView[] {
+function learnersToPromote(view: MembershipView, settings: Settings): MemberView[] {
   const now = view.configuration.voters.length;
-  const ready = newcomers(view, settings);
+  const ready = learnersWithNewIds(view, settings);
   const all = now + ready.length;
   const mayUseAll = all % 2 === 1 || (all === 2 && view.ephemeral && ready[0]?.ephemeral);
   let wanted = Math.min(view.targetVoters ?? settings.maxVoters, mayUseAll ? all : all - 1);
@@ -188,10 +188,10 @@ function growth(view: MembershipView, settings: Settings): MemberView[] {
 }
 
 /** Replaces a lost voter with a learner. The wait is shorter if the silent voter is the only obstacle to promoting more learners. */
-function swap(view: MembershipView, settings: Settings): MemberChange[] | null {
-  const ready = newcomers(view, settings);
-  for (const gone of lostVoters(view, settings, growth(view, settings).length > 0)) {
-    const next = ready.find(({ ephemeral }) => !ephemeral || mayYield(gone, view, settings));
+function replaceLostVoter(view: MembershipView, settings: Settings): MemberChange[] | null {
+  const ready = learnersWithNewIds(view, settings);
+  for (const gone of lostVoters(view, settings, learnersToPromote(view, settings).length > 0)) {
+    const next = ready.find(({ ephemeral }) => !ephemeral || mayLoseVote(gone, view, settings));
     if (next !== undefined) return replacement(gone.key, next.key);
   }
   return null;
@@ -201,11 +201,11 @@ function swap(view: MembershipView, settings: Settings): MemberChange[] | null {
  * Demotes a lost voter while the group has more voters than its target. A healthy voter is never demoted here, because the operator may
  * want to keep it.
  */
-function shrink(view: MembershipView, settings: Settings): MemberChange[] | null {
+function demoteSurplusVoter(view: MembershipView, settings: Settings): MemberChange[] | null {
   const { configuration, targetVoters = Number.POSITIVE_INFINITY } = view;
   const lost =
     configuration.voters.length > targetVoters ? /* mark: surplus-voters */ lostVoters(view, settings) : [];
-  const [gone] = dispensable(lost, view, settings);
+  const [gone] = dispensableVoters(lost, view, settings);
   return gone === undefined ? null : [{ type: 'demote', node: gone.key }];
 }
 
@@ -213,16 +213,16 @@ function shrink(view: MembershipView, settings: Settings): MemberChange[] | null
  * Demotes an ephemeral voter that has closed with its vote, if no learner can replace it. That voter will not return, whereas one that is
  * merely unreachable may still be running.
  */
-function dropClosed(view: MembershipView): MemberChange[] | null {
+function demoteClosedVoter(view: MembershipView): MemberChange[] | null {
   if (view.others.some((other) => mayVote(other) && other.silentMs === 0)) return null;
   const closed = votersOf(view).find(({ ephemeral, departed }) => ephemeral && departed);
   return closed === undefined ? null : [{ type: 'demote', node: closed.key }];
 }
 
 /** Promotes learners, but not while a voter is silent, stalled or leaving: that would raise the quorum just as a voter is lost. */
-function grow(view: MembershipView, settings: Settings): MemberChange[] | null {
+function promoteLearners(view: MembershipView, settings: Settings): MemberChange[] | null {
   if (view.leaving || votersOf(view).some((voter) => downMs(voter) > 0 || voter.leaving)) return null;
-  const ready = growth(view, settings);
+  const ready = learnersToPromote(view, settings);
   return ready.length === 0 ? null : ready.map(({ key }) => ({ type: 'promote', node: key }));
 }
 
@@ -231,7 +231,7 @@ function leavingFirst(a: MemberView, b: MemberView): number {
 }
 
 /** Returns the voter that the group would miss least. */
-function weakest(voters: readonly MemberView[]): MemberView | undefined {
+function weakestVoter(voters: readonly MemberView[]): MemberView | undefined {
   return voters.toSorted(
     (a, b) =>
       downMs(b) - downMs(a) ||
@@ -247,22 +247,22 @@ function weakest(voters: readonly MemberView[]): MemberView | undefined {
  * because otherwise a single voter's disk would be the only one required to hold acknowledged writes. A durable voter is better off
  * alone than beside one ephemeral voter, whose crash would end the quorum for good.
  */
-function evenOut(view: MembershipView, settings: Settings): MemberChange[] | null {
+function makeVoterCountOdd(view: MembershipView, settings: Settings): MemberChange[] | null {
   const now = view.configuration.voters.length;
   if (now % 2 === 1 || (now === 2 && countEphemeralVoters(view) !== 1)) return null;
   // No other voter is dispensable only if the leader is the sole ephemeral voter.
-  const node = weakest(dispensable(votersOf(view), view, settings))?.key ?? view.self;
+  const node = weakestVoter(dispensableVoters(votersOf(view), view, settings))?.key ?? view.self;
   return [{ type: 'demote', node }];
 }
 
 /** Moves a vote from an ephemeral voter to a durable learner. An ephemeral leader goes last, so that leadership moves only once. */
-function reclaim(view: MembershipView, settings: Settings): MemberChange[] | null {
-  const next = /* mark: reclaims-vote */ newcomers(view, settings).find(
+function moveVoteToDurable(view: MembershipView, settings: Settings): MemberChange[] | null {
+  const next = /* mark: reclaims-vote */ learnersWithNewIds(view, settings).find(
     ({ ephemeral, demoted }) => !ephemeral && !demoted,
   );
   if (next === undefined || countEphemeralVoters(view) === 0) return null;
   return replacement(
-    weakest(votersOf(view).filter(({ ephemeral }) => ephemeral))?.key ?? view.self,
+    weakestVoter(votersOf(view).filter(({ ephemeral }) => ephemeral))?.key ?? view.self,
     next.key,
   );
 }
@@ -271,7 +271,7 @@ function reclaim(view: MembershipView, settings: Settings): MemberChange[] | nul
  * Removes silent observers and ephemeral learners, which are expected to come and go. A voter is never removed directly: it is first
  * replaced and becomes a learner. A leader that is about to stop removes none, because it may be waiting for one of them to take its vote.
  */
-function forget(view: MembershipView, settings: Settings): MemberChange[] | null {
+function removeSilentLearners(view: MembershipView, settings: Settings): MemberChange[] | null {
   if (view.leaving) return null;
   const { forgetAfterMs, promoteAfterMs } = settings;
   const ephemeralMs = Math.max(1, Math.min(forgetAfterMs, EPHEMERAL_SILENCE_FACTOR * promoteAfterMs));

@@ -8,7 +8,7 @@ import { type Bonds, keyOfBond } from '../peers/bonds.ts';
  * The first group protocol version that supports presence messages. From this version on, nodes can also decode the extension field of a
  * configuration.
  */
-export const EXTENSION_SINCE = 3;
+export const MIN_EXTENSION_PROTOCOL = 3;
 
 /** The state of a node's process. */
 export type PresenceState = Omit<Presence, 'type'>;
@@ -16,7 +16,7 @@ export type PresenceState = Omit<Presence, 'type'>;
 const INITIAL: PresenceState = { leaving: false, discovered: [], permitted: false, observer: false };
 
 /** The facts about a peer that do not change while it is connected. */
-interface Program {
+interface PeerProcess {
   readonly protocol: number;
   readonly ephemeral: boolean;
   /** True if the connection has ended because the peer stopped cleanly. */
@@ -30,8 +30,8 @@ export class Presences {
   readonly #retry: Retry;
   /** The states of connected peers. A state is dropped when the peer disconnects, so a restarted peer no longer counts as leaving. */
   readonly #states = new Map<MemberKey, PresenceState>();
-  /** The {@link Program} of each connected peer, and the last known one of each disconnected member. */
-  readonly #programs = new Map<MemberKey, Program>();
+  /** The {@link PeerProcess} of each connected peer, and the last known one of each disconnected member. */
+  readonly #processes = new Map<MemberKey, PeerProcess>();
   #own = INITIAL;
 
   constructor(
@@ -57,7 +57,7 @@ export class Presences {
   }
 
   /** Returns the process state of a peer or of this node. */
-  of(key: MemberKey): PresenceState {
+  stateOf(key: MemberKey): PresenceState {
     return key === this.#context.self ? this.#own : (this.#states.get(key) ?? INITIAL);
   }
 
@@ -67,26 +67,26 @@ export class Presences {
 
   /** Returns whether a peer was started as ephemeral, or undefined if it has not been connected to this process. */
   isEphemeral(key: MemberKey): boolean | undefined {
-    return this.#programs.get(key)?.ephemeral;
+    return this.#processes.get(key)?.ephemeral;
   }
 
   /** Returns true if a member's last connection to this process ended because the member stopped cleanly. */
   hasDeparted(key: MemberKey): boolean {
-    return this.#programs.get(key)?.departed ?? false;
+    return this.#processes.get(key)?.departed ?? false;
   }
 
   /**
    * Returns true if a peer may be too old to decode a configuration's extension. A peer whose protocol version is unknown counts as too
    * old.
    */
-  isOlder(key: MemberKey): boolean {
-    return key !== this.#context.self && (this.#programs.get(key)?.protocol ?? 0) < EXTENSION_SINCE;
+  mayRunOlderRelease(key: MemberKey): boolean {
+    return key !== this.#context.self && (this.#processes.get(key)?.protocol ?? 0) < MIN_EXTENSION_PROTOCOL;
   }
 
   bonded(bond: Bond, ephemeral: boolean): void {
     const key = keyOfBond(bond);
     this.#states.delete(key);
-    this.#programs.set(key, { protocol: bond.protocol, ephemeral, departed: false });
+    this.#processes.set(key, { protocol: bond.protocol, ephemeral, departed: false });
     if (this.#own !== INITIAL) this.#send(key, bond);
     this.closeIfTooOld(bond);
   }
@@ -97,15 +97,15 @@ export class Presences {
   }
 
   unbonded(key: MemberKey, departed: boolean): void {
-    const program = this.#programs.get(key);
-    if (program !== undefined) this.#programs.set(key, { ...program, departed });
+    const program = this.#processes.get(key);
+    if (program !== undefined) this.#processes.set(key, { ...program, departed });
     this.#states.delete(key);
-    this.#forgetStrangers();
+    this.#forgetNonMembers();
   }
 
   /** Handles a new configuration. */
-  configured(): void {
-    this.#forgetStrangers();
+  onConfiguration(): void {
+    this.#forgetNonMembers();
     if (this.#context.consensus.configuration.extension !== undefined) this.closeOlderBonds();
   }
 
@@ -124,10 +124,10 @@ export class Presences {
     this.#retry.close();
   }
 
-  #forgetStrangers(): void {
+  #forgetNonMembers(): void {
     const members = new Set(membersOf(this.#context.consensus.configuration).map(keyOf));
-    for (const key of this.#programs.keys()) {
-      if (!members.has(key) && !this.isConnected(key)) this.#programs.delete(key);
+    for (const key of this.#processes.keys()) {
+      if (!members.has(key) && !this.isConnected(key)) this.#processes.delete(key);
     }
   }
 
@@ -136,13 +136,13 @@ export class Presences {
   }
 
   #send(key: MemberKey, bond: Bond): void {
-    if (bond.protocol < EXTENSION_SINCE) return;
-    if (!this.#context.send(key, { type: 'presence', ...this.#own })) this.#retry.later();
+    if (bond.protocol < MIN_EXTENSION_PROTOCOL) return;
+    if (!this.#context.send(key, { type: 'presence', ...this.#own })) this.#retry.schedule();
   }
 }
 
 function closeIfOlder(bond: Bond): boolean {
-  if (bond.protocol >= EXTENSION_SINCE) return false;
+  if (bond.protocol >= MIN_EXTENSION_PROTOCOL) return false;
   const text = `this group uses the option voters or ephemeral, which ${bond.peer.id} does not support: upgrade that node to a release after 0.2.0`;
   bond.close('VERSION_MISMATCH', text);
   return true;

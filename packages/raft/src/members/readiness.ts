@@ -43,7 +43,7 @@ export class Readiness {
   }
 
   /** Handles a new configuration. */
-  configured(): void {
+  onConfiguration(): void {
     this.#hasLostDisk ||= this.#earlierIncarnationVotes();
   }
 
@@ -51,7 +51,7 @@ export class Readiness {
   update(): void {
     if (this.#isSafe) return;
     const { self, consensus } = this.#context;
-    this.configured();
+    this.onConfiguration();
     if (!this.#isGated()) this.#becomeSafe();
     else if (this.#ownReason() !== null) return;
     else if (isVoter(consensus.configuration, self)) this.#becomeSafe();

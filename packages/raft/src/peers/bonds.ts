@@ -24,7 +24,7 @@ export class Bonds {
   add(bond: Bond): MemberKey {
     const key = keyOfBond(bond);
     this.#bonds.set(key, bond);
-    this.#refusals = this.#refusals.filter((refusal) => !isOf(refusal, bond.peer));
+    this.#refusals = this.#refusals.filter((refusal) => !involvesPeer(refusal, bond.peer));
     this.#peers = this.#byId = null;
     return key;
   }
@@ -63,16 +63,16 @@ export class Bonds {
   }
 
   /** Returns the most recent bond (peer connection) with the peer of this id. */
-  of(id: PeerId): Bond | undefined {
+  latestWithId(id: PeerId): Bond | undefined {
     return this.entries().findLast(([, bond]) => bond.peer.id === id)?.[1];
   }
 
   /** @param at the wall clock time. */
   refused(refusal: Refusal, at: number): void {
-    const before = this.#refusals.find((each) => isSame(each, refusal));
+    const before = this.#refusals.find((each) => isSameRefusal(each, refusal));
     const others = this.#refusals.filter((each) => each !== before);
-    const news = { ...refusal, at: Math.floor(at), times: (before?.times ?? 0) + 1 };
-    this.#refusals = [...others.slice(1 - MAX_REFUSALS), news];
+    const latest = { ...refusal, at: Math.floor(at), times: (before?.times ?? 0) + 1 };
+    this.#refusals = [...others.slice(1 - MAX_REFUSALS), latest];
   }
 
   get refusals(): readonly RefusalStatus[] {
@@ -81,17 +81,17 @@ export class Bonds {
 
   /** The latest refusal that involves a peer which is not connected, or null. */
   get lastRefusal(): Refusal | null {
-    const isBonded = (refusal: Refusal): boolean => this.peers.some((peer) => isOf(refusal, peer));
+    const isBonded = (refusal: Refusal): boolean => this.peers.some((peer) => involvesPeer(refusal, peer));
     return this.#refusals.findLast((refusal) => !isBonded(refusal)) ?? null;
   }
 }
 
-function isOf({ claimed, address }: Refusal, peer: PeerIdentity): boolean {
+function involvesPeer({ claimed, address }: Refusal, peer: PeerIdentity): boolean {
   return peer.id === claimed || peer.address === address;
 }
 
 /** Returns true if two refusals have the same reason and node. Ports are ignored, because a node dials from a new port each time. */
-function isSame(one: Refusal, other: Refusal): boolean {
+function isSameRefusal(one: Refusal, other: Refusal): boolean {
   if (one.code !== other.code || one.detail !== other.detail || one.claimed !== other.claimed) return false;
   return one.address === other.address || (one.claimed !== null && hostOf(one) === hostOf(other));
 }
@@ -103,7 +103,7 @@ function hostOf({ address }: Refusal): string {
 /** Returns the engine input for a new bond (peer connection). */
 export function bondedInput(bond: Bond): Input {
   const { boot } = bond.peer;
-  return { type: 'bonded', peer: keyOfBond(bond), boot, pulses: bond.pulse !== undefined };
+  return { type: 'bonded', peer: keyOfBond(bond), boot, hasKeepalives: bond.pulse !== undefined };
 }
 
 export function keyOfBond(bond: Bond): MemberKey {

@@ -30,13 +30,17 @@ const VALID_BEFORE_BOOTSTRAP: ReadonlySet<GroupMessage['type']> = new Set([
 ]);
 
 /** A newer message of these types supersedes older messages of the same type that are still queued for the same peer. */
-const TOPICS: ReadonlySet<Message['type']> = new Set(['heartbeat', 'heartbeat-reply', 'read-index']);
+const SUPERSEDING_TYPES: ReadonlySet<Message['type']> = new Set([
+  'heartbeat',
+  'heartbeat-reply',
+  'read-index',
+]);
 
 /** Encodes and decodes the group's messages on bonds (peer connections). */
 export class PeerWire {
   readonly #bonds: Bonds;
-  #tag = 0;
-  #encoded: { readonly message: Message; readonly bytes: Uint8Array } | null = null;
+  #clusterTag = 0;
+  #lastEncoded: { readonly message: Message; readonly bytes: Uint8Array } | null = null;
 
   constructor(bonds: Bonds) {
     this.#bonds = bonds;
@@ -44,57 +48,61 @@ export class PeerWire {
 
   /** Tags all further messages with this cluster. */
   setCluster(framer: Framer, hasher: Hasher): void {
-    this.#tag = clusterTag(framer.cluster, hasher);
+    this.#clusterTag = clusterTag(framer.cluster, hasher);
   }
 
   /** Returns false, without sending, if the member is not connected or its send buffer is full. */
   send(to: MemberKey, body: GroupMessage): boolean {
     const bond = this.#bonds.get(to);
-    return bond?.send('control', encodeMessage(this.#tag, body)) ?? false;
+    return bond?.send('control', encodeMessage(this.#clusterTag, body)) ?? false;
   }
 
   /** Sends on the control lane. Returns false if the send buffer is full. */
   sendControl(bond: Bond, body: GroupMessage): boolean {
-    return bond.send('control', encodeMessage(this.#tag, body));
+    return bond.send('control', encodeMessage(this.#clusterTag, body));
   }
 
   /** Sends on the bulk lane, which does not delay consensus. Returns false if the send buffer is full. */
   sendBulk(bond: Bond, body: GroupMessage): boolean {
-    return bond.send('bulk', encodeMessage(this.#tag, body));
+    return bond.send('bulk', encodeMessage(this.#clusterTag, body));
   }
 
   /** Sends an engine message. One object sent to several peers in a row is encoded only once. */
   sendMessage(to: MemberKey, message: Message): void {
     const bond = this.#bonds.get(to);
     if (bond === undefined) return;
-    if (this.#encoded?.message !== message) {
-      this.#encoded = { message, bytes: encodeMessage(this.#tag, bodyOf(message)) };
+    if (this.#lastEncoded?.message !== message) {
+      this.#lastEncoded = { message, bytes: encodeMessage(this.#clusterTag, toWireBody(message)) };
     }
-    bond.send('control', this.#encoded.bytes, TOPICS.has(message.type) ? message.type : undefined);
+    bond.send(
+      'control',
+      this.#lastEncoded.bytes,
+      SUPERSEDING_TYPES.has(message.type) ? message.type : undefined,
+    );
   }
 
   /**
    * Decodes a peer's message, or returns null if it must be ignored. A malformed message, or one from another cluster, closes the
    * connection.
    */
-  open(bond: Bond, bytes: Uint8Array): GroupMessage | null {
+  decode(bond: Bond, bytes: Uint8Array): GroupMessage | null {
     try {
       const { cluster, body } = decodeMessage(bytes);
-      if (cluster === this.#tag || VALID_BEFORE_BOOTSTRAP.has(body.type)) return body;
+      if (cluster === this.#clusterTag || VALID_BEFORE_BOOTSTRAP.has(body.type)) return body;
       // One side is uninitialized, so only the messages in `VALID_BEFORE_BOOTSTRAP` are valid.
-      if (cluster === 0 || this.#tag === 0) return null;
+      if (cluster === 0 || this.#clusterTag === 0) return null;
       bond.close(
         'WRONG_CLUSTER',
         `${bond.peer.id} sent a message for another cluster: check its data directory and its peers`,
       );
     } catch (error) {
-      this.nonsense(bond, error);
+      this.closeAsMalformed(bond, error);
     }
     return null;
   }
 
   /** Closes the connection after a malformed message. @throws the error itself unless it is a {@link DecodeError}. */
-  nonsense(bond: Bond, error: unknown): void {
+  closeAsMalformed(bond: Bond, error: unknown): void {
     if (!(error instanceof DecodeError)) throw error;
     bond.close('BAD_MESSAGE', `${bond.peer.id} sent an invalid group message: ${error.message}`);
   }
@@ -104,7 +112,7 @@ export class PeerWire {
 type EngineBody = Extract<GroupMessage, { type: Message['type'] }>;
 
 /** Converts an engine message to its wire form. Entry frames are not re-encoded. */
-export function bodyOf(message: Message): EngineBody {
+export function toWireBody(message: Message): EngineBody {
   switch (message.type) {
     case 'append': {
       // This runs for every batch, and copying the fields costs half as much as a spread.
@@ -123,7 +131,7 @@ export function bodyOf(message: Message): EngineBody {
  *
  * @throws DecodeError if an entry is damaged or belongs to another cluster.
  */
-export function messageOf(body: EngineBody, framer: Framer): Message {
+export function toEngineMessage(body: EngineBody, framer: Framer): Message {
   if (body.type !== 'append' && body.type !== 'catch-up') return body;
   return { ...body, entries: framer.open(ownBytes(body.entries)) };
 }

@@ -12,7 +12,7 @@ import {
   sameEntry,
   toIndex,
 } from '@smalti/core';
-import { settled } from '../async/await-callback.ts';
+import { awaitCallback } from '../async/await-callback.ts';
 import { Translator } from './translator.ts';
 
 /** Committed entries of an old cluster that follow one of its checkpoints. */
@@ -37,8 +37,13 @@ export async function appendArchived(
   { checkpoint, batches, skips }: ArchivedEntries,
   hasher: Hasher,
 ): Promise<void> {
-  const skipped = new Map<number, Entry | null>(skips.map((each) => [nameIn(each).index, null]));
-  const translator = new Translator(logOf(checkpoint.anchor, skipped), checkpoint.cluster, cluster, hasher);
+  const skipped = new Map<number, Entry | null>(skips.map((each) => [decodeSkippedName(each).index, null]));
+  const translator = new Translator(
+    createSkipLookupLog(checkpoint.anchor, skipped),
+    checkpoint.cluster,
+    cluster,
+    hasher,
+  );
   let last = { ...checkpoint.anchor, stamp: checkpoint.time };
   const append = async (entries: readonly Entry[]): Promise<void> => {
     const translated: Entry[] = [];
@@ -48,24 +53,26 @@ export async function appendArchived(
       last = entry;
     }
     const hardState = { term: last.term, vote: null, commit: last.index, doubt: false };
-    await settled((done) => log.write({ entries: translated, hardState }, done));
+    await awaitCallback((done) => log.write({ entries: translated, hardState }, done));
   };
   for await (const batch of batches) await append(batch);
   const later = skips.filter((skip) => {
-    const command = skipped.get(nameIn(skip).index);
-    return skip.index > last.index && command != null && sameEntry(nameOfEntry(command), nameIn(skip));
+    const command = skipped.get(decodeSkippedName(skip).index);
+    return (
+      skip.index > last.index && command != null && sameEntry(nameOfEntry(command), decodeSkippedName(skip))
+    );
   });
   const drafts = /* mark: later-skips */ later.map((skip) => ({ kind: skip.kind, payload: payloadOf(skip) }));
   const framer = new Framer(checkpoint.cluster, hasher);
   await append(framer.seal(drafts, toIndex(last.index + 1), last.term, last.stamp));
 }
 
-function nameIn(skip: Entry): ReturnType<typeof nameOfEntry> {
+function decodeSkippedName(skip: Entry): ReturnType<typeof nameOfEntry> {
   return decodeSkip(payloadOf(skip)).entry;
 }
 
 /** Returns as much of a log as the translation of skips needs: the commands that they name. */
-function logOf(
+function createSkipLookupLog(
   base: Cursor,
   entries: ReadonlyMap<number, Entry | null>,
 ): Pick<GroupLog, 'termAt' | 'base' | 'read'> {

@@ -58,7 +58,7 @@ export function bootstrapFromCheckpoint(old: CheckpointRoot, founder: Founder, h
   const { index } = old.anchor;
   const sessions = new SessionTable({ time: 0, stamp: old.time, floor: index }).capture();
   try {
-    return found(old, founder, hasher, cursor(1, index), sessions);
+    return createClusterData(old, founder, hasher, cursor(1, index), sessions);
   } finally {
     sessions.release();
   }
@@ -71,11 +71,11 @@ export function bootstrapFromCheckpoint(old: CheckpointRoot, founder: Founder, h
  * @throws SmaltiError `STORAGE_RANGE` if the checkpoint is not a group's.
  */
 export function continueFromCheckpoint(old: CheckpointRoot, founder: Founder, hasher: Hasher): Founding {
-  return found(old, founder, hasher, old.anchor, null);
+  return createClusterData(old, founder, hasher, old.anchor, null);
 }
 
 /** @param sessions replaces the old client sessions; null keeps them. */
-function found(
+function createClusterData(
   old: CheckpointRoot,
   founder: Founder,
   hasher: Hasher,
@@ -84,17 +84,17 @@ function found(
 ): Founding {
   const birth = createGenesisEntry(old.time, old.machine.version, founder, hasher);
   const chunks = new Map<ChunkName, Uint8Array>();
-  const cut = (name: string, items: readonly SnapshotItem[]): Section => {
+  const chunkSection = (name: string, items: readonly SnapshotItem[]): Section => {
     const builder = new TreeBuilder(old.format, hasher, (chunk) => chunks.set(chunk.name, chunk.bytes));
     for (const item of items) for (const _ of builder.add(item));
     return { name, ...builder.finish() };
   };
   const sections = [
-    cut(StateSection.birth, [{ key: new Uint8Array(0), value: birth.frame }]),
-    sectionOf(old, StateSection.machine),
+    chunkSection(StateSection.birth, [{ key: new Uint8Array(0), value: birth.frame }]),
+    requireSection(old, StateSection.machine),
     sessions === null
-      ? sectionOf(old, StateSection.sessions)
-      : cut(StateSection.sessions, sessions.items(0, sessions.length)),
+      ? requireSection(old, StateSection.sessions)
+      : chunkSection(StateSection.sessions, sessions.items(0, sessions.length)),
   ];
   const { cluster, group } = founder;
   const bytes = encodeRoot({ ...old, cluster, group, anchor, configuration: birth.frame, sections });
@@ -109,7 +109,7 @@ function found(
   };
 }
 
-function sectionOf(old: CheckpointRoot, name: 'machine' | 'sessions'): Section {
+function requireSection(old: CheckpointRoot, name: 'machine' | 'sessions'): Section {
   const section = old.sections.find((each) => each.name === name);
   if (section !== undefined) return section;
   const what = name === 'machine' ? 'state machine state' : 'client sessions';

@@ -12,15 +12,15 @@ import {
   SmaltiError,
   type SnapshotStore,
 } from '@smalti/core';
-import { settled } from '../async/await-callback.ts';
+import { awaitCallback } from '../async/await-callback.ts';
 import { openGenesisEntry } from '../bootstrap/bootstrap.ts';
 import { continueFromCheckpoint, createGenesisEntry, type Founder } from './from-checkpoint.ts';
-import { chunksBelow, type GroupStores } from './group-stores.ts';
+import { type GroupStores, reachableChunks } from './group-stores.ts';
 import type { SurvivingReplica } from './surviving-replica.ts';
 import { Translator } from './translator.ts';
 
 /** The approximate number of bytes of log entries to copy in one batch. */
-const COPY_BYTES = 1024 * 1024;
+const COPY_BATCH_BYTES = 1024 * 1024;
 
 /**
  * Creates a new cluster from one surviving replica: its checkpoint and the whole log after it, including uncommitted entries. Every entry
@@ -29,36 +29,36 @@ const COPY_BYTES = 1024 * 1024;
  *
  * Memory use does not grow with the state, and no state machine is needed. `from` is not modified. After an error, `to` must be discarded.
  *
- * @param remains the result of `inspectSurvivor` for `from`.
+ * @param survivor the result of `inspectSurvivor` for `from`.
  * @param to empty stores, including a snapshot store if `from` has one.
  * @throws SmaltiError `STORAGE_CORRUPT`, `STORAGE_VERSION`, or the stores' errors.
  */
 export async function bootstrapFromSurvivor(
   from: GroupStores,
-  remains: SurvivingReplica,
+  survivor: SurvivingReplica,
   founder: Founder,
   to: GroupStores,
   hasher: Hasher,
 ): Promise<void> {
-  const { checkpoint, last, term } = remains;
+  const { checkpoint, last, term } = survivor;
   const hardState = (commit: Index): HardState => ({ term, vote: null, commit, doubt: false });
   const start =
     checkpoint === null
       ? await beginWithGenesisEntry(from.log, founder, to.log, hardState, hasher)
       : await beginWithCheckpoint(from, checkpoint, founder, to, hardState, hasher);
-  const translator = new Translator(from.log, remains.cluster, founder.cluster, hasher);
+  const translator = new Translator(from.log, survivor.cluster, founder.cluster, hasher);
   for (let next = (start.index + 1) as Index; next <= last.index; ) {
-    const entries = await settled<readonly Entry[]>((done) =>
-      from.log.read(next, last.index, COPY_BYTES, done),
+    const entries = await awaitCallback<readonly Entry[]>((done) =>
+      from.log.read(next, last.index, COPY_BATCH_BYTES, done),
     );
     if (entries.length === 0)
       throw new SmaltiError('STORAGE_CORRUPT', `entry ${next} is missing from the log`);
     const translated: Entry[] = [];
     for (const entry of entries) translated.push(await translator.translate(entry));
-    await settled((done) => to.log.write({ entries: translated }, done));
+    await awaitCallback((done) => to.log.write({ entries: translated }, done));
     next = (next + entries.length) as Index;
   }
-  await settled((done) => to.log.write({ hardState: hardState(last.index) }, done));
+  await awaitCallback((done) => to.log.write({ hardState: hardState(last.index) }, done));
 }
 
 type HardStateAt = (commit: Index) => HardState;
@@ -75,7 +75,7 @@ async function beginWithGenesisEntry(
     hasher,
   );
   const genesisEntry = createGenesisEntry(old.stamp, genesis.machineVersion, founder, hasher);
-  await settled((done) =>
+  await awaitCallback((done) =>
     to.write({ entries: [genesisEntry], hardState: hardState(genesisEntry.index) }, done),
   );
   return genesisEntry;
@@ -90,7 +90,7 @@ async function beginWithCheckpoint(
   hasher: Hasher,
 ): Promise<Cursor> {
   invariant(old !== null && store !== null, 'a checkpoint has a source store and a target store');
-  const bytes = await settled<Uint8Array | null>((done) => old.get(name, done));
+  const bytes = await awaitCallback<Uint8Array | null>((done) => old.get(name, done));
   const {
     manifest,
     parts: chunks,
@@ -98,23 +98,23 @@ async function beginWithCheckpoint(
   } = continueFromCheckpoint(openRoot(name, bytes ?? new Uint8Array(0), hasher), founder, hasher);
   const lease = store.lease(null, Number.POSITIVE_INFINITY);
   try {
-    for await (const some of chunksBelow(old, name, hasher)) await put(store, some, name);
-    await put(store, chunks, null);
-    await settled((done) => store.commit(manifest, done));
+    for await (const some of reachableChunks(old, name, hasher)) await putChunks(store, some, name);
+    await putChunks(store, chunks, null);
+    await awaitCallback((done) => store.commit(manifest, done));
   } finally {
     lease.release();
   }
   const { anchor } = manifest;
-  await settled((done) => log.resetTo(anchor, hardState(anchor.index), birth, done));
+  await awaitCallback((done) => log.resetTo(anchor, hardState(anchor.index), birth, done));
   return anchor;
 }
 
 /** @param without the name of a chunk to leave out: the old checkpoint's root, which is not needed any more. */
-async function put(
+async function putChunks(
   store: SnapshotStore,
   chunks: ReadonlyMap<ChunkName, Uint8Array>,
   without: ChunkName | null,
 ): Promise<void> {
   const wanted = new Map([...chunks].filter(([name]) => name !== without));
-  if (wanted.size > 0) await settled((done) => store.put(wanted, done));
+  if (wanted.size > 0) await awaitCallback((done) => store.put(wanted, done));
 }

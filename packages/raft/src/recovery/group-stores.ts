@@ -8,7 +8,7 @@ import {
   SmaltiError,
   type SnapshotStore,
 } from '@smalti/core';
-import { settled } from '../async/await-callback.ts';
+import { awaitCallback } from '../async/await-callback.ts';
 
 /** The number of chunks read in one batch. Together with the maximum chunk size, it bounds memory use. */
 const CHUNKS_PER_READ = 64;
@@ -25,7 +25,7 @@ export interface GroupStores {
  *
  * @throws SmaltiError `STORAGE_CORRUPT` if a chunk is missing or damaged, with its name in `details.part`.
  */
-export async function* chunksBelow(
+export async function* reachableChunks(
   store: Pick<SnapshotStore, 'get'>,
   root: ChunkName,
   hasher: Hasher,
@@ -58,7 +58,7 @@ async function getAll(
   names: readonly ChunkName[],
 ): Promise<ReadonlyMap<ChunkName, Uint8Array>> {
   const found = await Promise.all(
-    names.map((name) => settled<Uint8Array | null>((done) => store.get(name, done))),
+    names.map((name) => awaitCallback<Uint8Array | null>((done) => store.get(name, done))),
   );
   return new Map(names.map((name, i) => [name, found[i] ?? refuse(name)]));
 }

@@ -15,7 +15,11 @@ import { GROUP_PROTOCOL, OLDEST_GROUP_PROTOCOL } from '@smalti/wire';
 import type { SurvivingReplica } from './surviving-replica.ts';
 
 /** The refusal codes which show that the answering node belongs, or may belong, to the cluster. */
-const OF_MEMBERS: ReadonlySet<Refusal['code']> = new Set(['ALREADY_BONDED', 'BAD_PROOF', 'VERSION_MISMATCH']);
+const MEMBER_REFUSAL_CODES: ReadonlySet<Refusal['code']> = new Set([
+  'ALREADY_BONDED',
+  'BAD_PROOF',
+  'VERSION_MISMATCH',
+]);
 
 /** Options for {@link findRunning}. */
 export interface FindRunningOptions {
@@ -72,7 +76,7 @@ export async function findRunning(
         },
         refused: ({ code, address, claimed }) => {
           const called = waiting.get(address);
-          if (called !== undefined && OF_MEMBERS.has(code)) running.add(claimed ?? called);
+          if (called !== undefined && MEMBER_REFUSAL_CODES.has(code)) running.add(claimed ?? called);
           onAnswer(address);
         },
         message: () => {},

@@ -19,10 +19,10 @@ import {
   showCursor,
   type Term,
 } from '@smalti/core';
-import { settled } from '../async/await-callback.ts';
+import { awaitCallback } from '../async/await-callback.ts';
 import { openGenesisEntry } from '../bootstrap/bootstrap.ts';
-import { configurationOf } from '../engine/log/log.ts';
-import { chunksBelow, type GroupStores } from './group-stores.ts';
+import { decodeEntryConfiguration } from '../engine/log/log.ts';
+import { type GroupStores, reachableChunks } from './group-stores.ts';
 
 /** Describes the data that one surviving replica has of a group. */
 export interface SurvivingReplica {
@@ -51,7 +51,7 @@ export interface SurvivingReplica {
 export type RootOf = (manifest: Manifest) => Promise<CheckpointRoot>;
 
 /** An intact checkpoint from which the log can continue. */
-interface Start {
+interface IntactCheckpoint {
   readonly manifest: Manifest;
   readonly root: CheckpointRoot;
 }
@@ -67,14 +67,14 @@ interface Start {
 export async function inspectSurvivor(
   { log, checkpoints }: GroupStores,
   hasher: Hasher,
-  rootOf: RootOf = (manifest) => readWhole(checkpoints as SnapshotStore, manifest, hasher),
+  rootOf: RootOf = (manifest) => verifyCheckpoint(checkpoints as SnapshotStore, manifest, hasher),
 ): Promise<SurvivingReplica> {
   const { hardState } = log;
   if (log.last.index === 0) {
     throw new SmaltiError('STORAGE_RANGE', 'the log is empty: this node never belonged to a cluster');
   }
-  const start = checkpoints === null ? null : await newestWhole(log, checkpoints, rootOf);
-  const { cluster, group } = start?.root ?? identityIn(log, hasher);
+  const start = checkpoints === null ? null : await findNewestIntact(log, checkpoints, rootOf);
+  const { cluster, group } = start?.root ?? readIdentity(log, hasher);
   const framer = new Framer(cluster, hasher);
   if (!log.configurations.every((entry) => framer.verify(entry))) {
     const text = `the checkpoints belong to cluster ${cluster}, but the log belongs to another`;
@@ -92,20 +92,24 @@ export async function inspectSurvivor(
     group,
     checkpoint: start?.manifest ?? null,
     last,
-    time: goesOn && last.index > log.base.index ? await stampOf(log, last.index) : (start?.root.time ?? 0),
+    time: goesOn && last.index > log.base.index ? await readStamp(log, last.index) : (start?.root.time ?? 0),
     committed,
     term: Math.max(hardState.term, last.term) as Term,
     doubt: hardState.doubt,
-    configuration: membersIn(newest ?? readFrames(start?.root.configuration ?? new Uint8Array(0))[0]),
+    configuration: readConfiguration(newest ?? readFrames(start?.root.configuration ?? new Uint8Array(0))[0]),
   };
 }
 
-async function newestWhole(log: GroupLog, store: SnapshotStore, rootOf: RootOf): Promise<Start | null> {
+async function findNewestIntact(
+  log: GroupLog,
+  store: SnapshotStore,
+  rootOf: RootOf,
+): Promise<IntactCheckpoint | null> {
   let damage: unknown = null;
   const agreed = store.manifests().filter((each) => each.agreed && each.anchor.index >= log.base.index);
   for (const manifest of agreed.toReversed()) {
     try {
-      return { manifest, root: checkKnown(await rootOf(manifest)) };
+      return { manifest, root: checkKnownSections(await rootOf(manifest)) };
     } catch (error) {
       if (!(error instanceof SmaltiError) || error.code !== 'STORAGE_CORRUPT') throw error;
       damage ??= error;
@@ -116,13 +120,13 @@ async function newestWhole(log: GroupLog, store: SnapshotStore, rootOf: RootOf):
   throw new SmaltiError('STORAGE_CORRUPT', text, { cause: damage });
 }
 
-async function readWhole(
+async function verifyCheckpoint(
   store: SnapshotStore,
   { root: name }: Manifest,
   hasher: Hasher,
 ): Promise<CheckpointRoot> {
   let root: CheckpointRoot | null = null;
-  for await (const chunks of chunksBelow(store, name, hasher)) {
+  for await (const chunks of reachableChunks(store, name, hasher)) {
     const bytes = chunks.get(name);
     if (bytes !== undefined) root = openRoot(name, bytes, hasher);
   }
@@ -131,7 +135,7 @@ async function readWhole(
 }
 
 /** Rejects a checkpoint with unknown sections, whose data would otherwise be lost. */
-function checkKnown(root: CheckpointRoot): CheckpointRoot {
+function checkKnownSections(root: CheckpointRoot): CheckpointRoot {
   const known: readonly string[] = Object.values(StateSection);
   const strange = root.sections.find(({ name }) => !known.includes(name));
   if (strange === undefined) return root;
@@ -139,17 +143,20 @@ function checkKnown(root: CheckpointRoot): CheckpointRoot {
   throw new SmaltiError('STORAGE_VERSION', text);
 }
 
-function identityIn(log: GroupLog, hasher: Hasher): { readonly cluster: ClusterId; readonly group: GroupId } {
+function readIdentity(
+  log: GroupLog,
+  hasher: Hasher,
+): { readonly cluster: ClusterId; readonly group: GroupId } {
   return openGenesisEntry(log.configurations[0]?.frame ?? new Uint8Array(0), hasher).genesis;
 }
 
-async function stampOf(log: GroupLog, index: Index): Promise<number> {
-  const [entry] = await settled<readonly Entry[]>((done) => log.read(index, index, 1, done));
+async function readStamp(log: GroupLog, index: Index): Promise<number> {
+  const [entry] = await awaitCallback<readonly Entry[]>((done) => log.read(index, index, 1, done));
   return entry?.stamp ?? 0;
 }
 
-function membersIn(entry: Entry | undefined): Configuration {
-  const configuration = entry === undefined ? null : configurationOf(entry);
+function readConfiguration(entry: Entry | undefined): Configuration {
+  const configuration = entry === undefined ? null : decodeEntryConfiguration(entry);
   if (configuration !== null) return configuration;
   throw new SmaltiError('STORAGE_CORRUPT', 'the data does not record the members of the group');
 }

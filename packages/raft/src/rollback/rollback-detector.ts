@@ -9,65 +9,65 @@ import {
   toHex,
 } from '@smalti/core';
 import {
-  type DirectoryMark,
-  decodeMarks,
-  encodeMarks,
-  isRecipeOf,
-  type MarkRecord,
-  type Recipe,
+  coversGroup,
+  decodeGenerationRecord,
+  encodeGenerationRecord,
+  type Generation,
+  type GenerationRecord,
+  type GroupIdInputs,
   withGenesisFrame,
-  withRecipe,
+  withGroupIdInputs,
 } from './generation-record.ts';
 
 const NONCE_BYTES = 8;
 
 /** The interface through which the data directory's rollback detection accesses one group. */
-export interface MarkedGroup {
+export interface WatchedGroup {
   readonly id: GroupId;
   /** Returns true if the group has written anything since the last call. */
   wasWritten(): boolean;
   /** How much of this group's data the directory may have lost: `nothing`, `something`, or `all` if the group is uninitialized here. */
-  readonly lacks: 'nothing' | 'something' | 'all';
+  readonly possibleLoss: 'nothing' | 'something' | 'all';
   /** Puts the group in doubt (it may have lost acknowledged entries), because another group has detected a rollback. */
-  distrust(): void;
+  suspectLogLoss(): void;
   /**
-   * Sends a new rollback-detection mark to the peers that are not in `notified`, and adds those peers to `notified`. `owner` is null for this
-   * directory's own mark.
+   * Sends a new generation to the peers that are not in `notified`, and adds those peers to `notified`. `owner` is null for this
+   * directory's own generation.
    */
-  spread(owner: MemberKey | null, mark: DirectoryMark, notified: Set<MemberKey>): void;
+  broadcastGeneration(owner: MemberKey | null, generation: Generation, notified: Set<MemberKey>): void;
 }
 
-/** The dependencies of {@link DirectoryMarks}. */
-export interface MarksPort {
+/** The dependencies of {@link RollbackDetector}. */
+export interface RollbackDetectorDeps {
   readonly clock: Clock;
   readonly random: Random;
-  /** The interval between rollback-detection marks while the directory is being written, in milliseconds. */
+  /** The interval between generations while the directory is being written, in milliseconds. */
   readonly everyMs: number;
   /** Stops the node. */
   fail(error: SmaltiError): void;
 }
 
 /**
- * Detects the rollback of a data directory. The node stores a generation mark at each start and periodically while it writes, and its peers remember
- * the newest one. If the directory is restored from a copy, a peer remembers a mark that the directory lacks. The node is then in doubt in
+ * Detects the rollback of a data directory. The node stores a generation at each start and periodically while it writes, and its peers remember
+ * the newest one. If the directory is restored from a copy, a peer remembers a generation that the directory lacks. The node is then in doubt in
  * all its groups, until it has every committed entry.
  *
- * A mark is sent only once it is on disk, and before any vote or acknowledgement of this process.
+ * A generation is sent only once it is on disk, and before any vote or acknowledgement of this process.
  */
-export class DirectoryMarks {
-  /** Null if the store has no node record. This directory then has no rollback-detection marks, and peers' marks are kept only in memory. */
+export class RollbackDetector {
+  /** Null if the store has no node record. This directory then has no generations, and peers' generations are kept only in memory. */
   readonly #store: NodeRecord | null;
-  readonly #port: MarksPort;
-  readonly #groups = new Set<MarkedGroup>();
-  #record: MarkRecord;
-  /** This directory's newest rollback-detection mark, once that mark is on disk and may be sent to peers. */
-  #newest: DirectoryMark | null = null;
+  readonly #port: RollbackDetectorDeps;
+  readonly #groups = new Set<WatchedGroup>();
+  #record: GenerationRecord;
+  /** This directory's newest generation, once that generation is on disk and may be sent to peers. */
+  #newest: Generation | null = null;
   /**
-   * After a rollback: the number of the highest rollback-detection mark that a peer remembers and this directory lacks. It is 0 without
-   * a rollback, or once all groups have recovered. While it is non-zero, no mark is sent, so that the same peers report the rollback
+   * After a rollback: the number of the highest generation that a peer remembers and this directory lacks. It is 0 without
+   * a rollback, or once all groups have recovered. While it is non-zero, no generation is sent, so that the same peers report the rollback
    * again after a crash.
    */
-  #missing = 0;
+  #highestMissingGeneration = 0;
   #writing = false;
   #changed = false;
   #timer: Timer | null = null;
@@ -75,43 +75,43 @@ export class DirectoryMarks {
   /** Callbacks that wait until all writes have completed or failed. */
   readonly #waiting: (() => void)[] = [];
 
-  constructor(store: NodeRecord | undefined, port: MarksPort) {
+  constructor(store: NodeRecord | undefined, port: RollbackDetectorDeps) {
     this.#store = store ?? null;
     this.#port = port;
-    this.#record = decodeMarks(store?.bytes ?? new Uint8Array(0));
+    this.#record = decodeGenerationRecord(store?.bytes ?? new Uint8Array(0));
   }
 
   /**
-   * Stores a rollback-detection mark for this start of the process. `done` is called when the mark is on disk. It is also called if the
+   * Stores a generation for this start of the process. `done` is called when the generation is on disk. It is also called if the
    * disk is full, and the write is then retried later.
    */
   begin(done: () => void): void {
-    this.#later();
+    this.#scheduleNextGeneration();
     this.#waiting.push(done);
-    if (this.#store === null) this.#rest();
-    else this.#mark();
+    if (this.#store === null) this.#notifyWaiters();
+    else this.#storeNextGeneration();
   }
 
-  /** Stops storing new rollback-detection marks. */
+  /** Stops storing new generations. */
   stop(): void {
     this.#timer?.cancel();
     this.#closed = true;
   }
 
-  /** Stops storing new rollback-detection marks, and calls `done` when the marks received from peers are on disk. */
+  /** Stops storing new generations, and calls `done` when the generations received from peers are on disk. */
   close(done: () => void): void {
     this.stop();
     this.#waiting.push(done);
     this.#write();
   }
 
-  joined(group: MarkedGroup): void {
+  addGroup(group: WatchedGroup): void {
     this.#groups.add(group);
   }
 
-  left(group: MarkedGroup): void {
+  removeGroup(group: WatchedGroup): void {
     this.#groups.delete(group);
-    this.#settle();
+    this.#finishRecovery();
   }
 
   /** The genesis entries of the groups that this node has joined. */
@@ -120,114 +120,123 @@ export class DirectoryMarks {
   }
 
   /** Stores the genesis entry of a group that this node takes part in. */
-  begun(genesisFrame: Uint8Array): void {
+  storeGenesisEntry(genesisFrame: Uint8Array): void {
     const { genesisFrames } = this.#record;
     const isKept = genesisFrames.some(
       (each) => each.length === genesisFrame.length && each.every((byte, i) => byte === genesisFrame[i]),
     );
     if (!isKept)
-      this.#change({ ...this.#record, genesisFrames: withGenesisFrame(genesisFrames, genesisFrame) });
+      this.#updateRecord({ ...this.#record, genesisFrames: withGenesisFrame(genesisFrames, genesisFrame) });
   }
 
-  get recipes(): readonly Recipe[] {
-    return this.#record.recipes ?? [];
+  get groupIdInputs(): readonly GroupIdInputs[] {
+    return this.#record.groupIdInputs ?? [];
   }
 
   /**
    * Stores the signatures that a group's id was derived from. Before `begin`, they are written together with the first
-   * rollback-detection mark.
+   * generation.
    */
-  derived(group: GroupId, signatures: Omit<Recipe, 'groups'>): void {
-    if (this.recipes.some((recipe) => isRecipeOf(recipe, group))) return;
-    const record = { ...this.#record, recipes: withRecipe(this.recipes, group, signatures) };
+  storeGroupIdInputs(group: GroupId, signatures: Omit<GroupIdInputs, 'groups'>): void {
+    if (this.groupIdInputs.some((inputs) => coversGroup(inputs, group))) return;
+    const record = {
+      ...this.#record,
+      groupIdInputs: withGroupIdInputs(this.groupIdInputs, group, signatures),
+    };
     if (this.#timer === null) this.#record = record;
-    else this.#change(record);
+    else this.#updateRecord(record);
   }
 
-  /** The newest rollback-detection mark that may be sent to peers, or null. */
-  get newest(): DirectoryMark | null {
+  /** The newest generation that may be sent to peers, or null. */
+  get newest(): Generation | null {
     return this.#newest;
   }
 
-  /** Returns the newest known rollback-detection mark of a peer's directory, or null. */
-  knownOf(peer: MemberKey): DirectoryMark | null {
+  /** Returns the newest known generation of a peer's directory, or null. */
+  newestKnownFor(peer: MemberKey): Generation | null {
     return this.#record.known.get(peer) ?? null;
   }
 
   /**
-   * Records another directory's rollback-detection mark. A new mark is relayed, because its owner may crash and be rolled back before the mark has
+   * Records another directory's generation. A new generation is relayed, because its owner may crash and be rolled back before the generation has
    * reached every
    * peer.
    *
    * @param from the peer that sent it.
    */
-  receive(owner: MemberKey, mark: DirectoryMark, from: MemberKey): void {
+  receive(owner: MemberKey, generation: Generation, from: MemberKey): void {
     const before = this.#record.known.get(owner);
-    if (before !== undefined && before.number >= mark.number) return;
+    if (before !== undefined && before.number >= generation.number) return;
     const known = new Map(this.#record.known);
     known.delete(owner);
-    this.#change({ ...this.#record, known: known.set(owner, mark) });
+    this.#updateRecord({ ...this.#record, known: known.set(owner, generation) });
     const notified = new Set([from]);
-    for (const group of this.#groups) group.spread(owner, mark, notified);
+    for (const group of this.#groups) group.broadcastGeneration(owner, generation, notified);
   }
 
-  /** Returns true if this directory lacks a rollback-detection mark that it once had. A mark older than all retained ones proves nothing. */
-  lacks({ number, nonce }: DirectoryMark): boolean {
+  /** Returns true if this directory lacks a generation that it once had. A generation older than all retained ones proves nothing. */
+  lacksGeneration({ number, nonce }: Generation): boolean {
     const { own } = this.#record;
     if (this.#store === null || number < (own[0]?.number ?? 0)) return false;
-    return !own.some((mark) => mark.number === number && mark.nonce === nonce);
+    return !own.some((generation) => generation.number === number && generation.nonce === nonce);
   }
 
   /**
-   * Puts all groups in doubt (they may have lost acknowledged entries), because a peer remembers a rollback-detection mark that this
+   * Puts all groups in doubt (they may have lost acknowledged entries), because a peer remembers a generation that this
    * directory lacks.
    */
-  wentBack({ number }: DirectoryMark): void {
-    const isNews = this.#missing === 0;
-    this.#missing = Math.max(this.#missing, number);
+  recordRollback({ number }: Generation): void {
+    const isNew = this.#highestMissingGeneration === 0;
+    this.#highestMissingGeneration = Math.max(this.#highestMissingGeneration, number);
     this.#newest = null;
-    if (isNews) for (const group of this.#groups) group.distrust();
+    if (isNew) for (const group of this.#groups) group.suspectLogLoss();
   }
 
   /** Returns false if this directory was rolled back and the group has not recovered yet. */
-  isSure(group: GroupId): boolean {
-    const { sure } = this.#record;
-    return this.#missing === 0 && (sure === null || sure.includes(group));
+  isLogTrusted(group: GroupId): boolean {
+    const { recoveredGroups } = this.#record;
+    return (
+      this.#highestMissingGeneration === 0 && (recoveredGroups === null || recoveredGroups.includes(group))
+    );
   }
 
   /** Records that a group has recovered. */
   caughtUp(group: GroupId): void {
-    const { sure } = this.#record;
-    if (this.#missing > 0) this.#settle();
-    else if (sure !== null && !sure.includes(group))
-      this.#change({ ...this.#record, sure: [...sure, group] });
+    const { recoveredGroups } = this.#record;
+    if (this.#highestMissingGeneration > 0) this.#finishRecovery();
+    else if (recoveredGroups !== null && !recoveredGroups.includes(group))
+      this.#updateRecord({ ...this.#record, recoveredGroups: [...recoveredGroups, group] });
   }
 
   /**
-   * Once every open group has recovered, restarts the rollback-detection marks with a number above all missing marks. The missing marks
+   * Once every open group has recovered, restarts the generations with a number above all missing generations. The missing generations
    * then no longer prove a rollback. Groups that are not open stay off the `sure` list, and so start in doubt.
    */
-  #settle(): void {
+  #finishRecovery(): void {
     const groups = [...this.#groups];
-    if (this.#missing === 0 || groups.some(({ lacks }) => lacks === 'something')) return;
+    if (
+      this.#highestMissingGeneration === 0 ||
+      groups.some(({ possibleLoss }) => possibleLoss === 'something')
+    )
+      return;
     const last = this.#record.own.at(-1)?.number ?? 0;
-    const first = this.#fresh(Math.max(this.#missing, last) + 1);
-    const sure = groups.filter(({ lacks }) => lacks === 'nothing').map(({ id }) => id);
-    this.#missing = 0;
-    this.#change({ ...this.#record, own: [first], sure });
+    const first = this.#createGeneration(Math.max(this.#highestMissingGeneration, last) + 1);
+    const sure = groups.filter(({ possibleLoss }) => possibleLoss === 'nothing').map(({ id }) => id);
+    this.#highestMissingGeneration = 0;
+    this.#updateRecord({ ...this.#record, own: [first], recoveredGroups: sure });
   }
 
-  #mark(): void {
+  #storeNextGeneration(): void {
     const { own } = this.#record;
-    const next = this.#fresh((own.at(-1)?.number ?? 0) + 1);
-    this.#change({ ...this.#record, own: [...own, next] });
+    const next = this.#createGeneration((own.at(-1)?.number ?? 0) + 1);
+    this.#updateRecord({ ...this.#record, own: [...own, next] });
   }
 
-  #fresh(number: number): DirectoryMark {
+  #createGeneration(number: number): Generation {
     return { number, nonce: toHex(this.#port.random.bytes(NONCE_BYTES)) };
   }
 
-  #change(record: MarkRecord): void {
+  #updateRecord(record: GenerationRecord): void {
     this.#record = record;
     this.#changed = true;
     this.#write();
@@ -237,53 +246,54 @@ export class DirectoryMarks {
   #write(): void {
     if (this.#writing) return;
     if (this.#store === null || !this.#changed) {
-      this.#rest();
+      this.#notifyWaiters();
       return;
     }
     this.#writing = true;
     this.#changed = false;
-    const mark = this.#record.own.at(-1) ?? null;
-    this.#store.replace(encodeMarks(this.#record), (error) => {
+    const generation = this.#record.own.at(-1) ?? null;
+    this.#store.replace(encodeGenerationRecord(this.#record), (error) => {
       this.#writing = false;
       if (error === null) {
-        this.#written(mark);
+        this.#publishGeneration(generation);
         this.#write();
         return;
       }
       // If the disk is full, the write is retried with the next change or timer.
       this.#changed = true;
       if (error.code !== 'STORAGE_FULL' && !this.#closed) this.#port.fail(error);
-      this.#rest();
+      this.#notifyWaiters();
     });
   }
 
-  #rest(): void {
+  #notifyWaiters(): void {
     for (const done of this.#waiting.splice(0)) done();
   }
 
-  #written(mark: DirectoryMark | null): void {
+  #publishGeneration(generation: Generation | null): void {
     if (
       this.#closed ||
-      this.#missing > 0 ||
-      mark === null ||
-      mark === this.#newest ||
-      mark !== this.#record.own.at(-1)
+      this.#highestMissingGeneration > 0 ||
+      generation === null ||
+      generation === this.#newest ||
+      generation !== this.#record.own.at(-1)
     )
       return;
-    this.#newest = mark;
+    this.#newest = generation;
     const notified = new Set<MemberKey>();
-    for (const group of this.#groups) group.spread(null, mark, notified);
+    for (const group of this.#groups) group.broadcastGeneration(null, generation, notified);
   }
 
-  #later(): void {
+  #scheduleNextGeneration(): void {
     this.#timer = this.#port.clock.setTimer(this.#port.everyMs, () => {
       if (this.#closed) return;
       let written = false;
       for (const group of this.#groups) written = group.wasWritten() || written;
-      this.#settle();
-      if (written && this.#missing === 0 && this.#store !== null) this.#mark();
+      this.#finishRecovery();
+      if (written && this.#highestMissingGeneration === 0 && this.#store !== null)
+        this.#storeNextGeneration();
       else this.#write();
-      this.#later();
+      this.#scheduleNextGeneration();
     });
   }
 }

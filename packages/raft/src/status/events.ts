@@ -3,7 +3,7 @@ import type { EventOptions, GroupEvent, GroupEventBody } from '../api/events.ts'
 import type { Role } from '../api/options.ts';
 import { checkSignal } from '../api/wait-for.ts';
 import type { Position } from '../api/when.ts';
-import { streamOf } from './stream.ts';
+import { createStream } from './stream.ts';
 
 /** An internal event: either a public event or a change of a log position. Log positions change too often to be public events. */
 export type InternalEvent =
@@ -27,13 +27,13 @@ export interface CurrentGroupState {
 }
 
 type Listener = (event: InternalEvent) => void;
-type End = (why: SmaltiError) => void;
+type EndListener = (why: SmaltiError) => void;
 
 /** Delivers a group's events to listeners in order, and notifies them when the group ends. */
 export class GroupEvents {
   readonly #listeners = new Set<Listener>();
-  readonly #ends = new Set<End>();
-  #over: SmaltiError | null = null;
+  readonly #endListeners = new Set<EndListener>();
+  #endReason: SmaltiError | null = null;
   #lastEvent: GroupEventBody | null = null;
 
   /** True if there is a listener. Hot paths do not create events otherwise. */
@@ -42,8 +42,8 @@ export class GroupEvents {
   }
 
   /** The reason why the event stream has ended, or null. */
-  get over(): SmaltiError | null {
-    return this.#over;
+  get endReason(): SmaltiError | null {
+    return this.#endReason;
   }
 
   /** The event `stopped` or `removed` with which the group has ended, or null. */
@@ -52,12 +52,12 @@ export class GroupEvents {
   }
 
   /** @returns a function that removes the listener. `end` is called when the group closes or the node stops. */
-  listen(listener: Listener, end: End): () => void {
+  listen(listener: Listener, end: EndListener): () => void {
     this.#listeners.add(listener);
-    this.#ends.add(end);
+    this.#endListeners.add(end);
     return () => {
       this.#listeners.delete(listener);
-      this.#ends.delete(end);
+      this.#endListeners.delete(end);
     };
   }
 
@@ -67,10 +67,10 @@ export class GroupEvents {
   }
 
   close(why: SmaltiError): void {
-    this.#over ??= why;
-    const ends = [...this.#ends];
+    this.#endReason ??= why;
+    const ends = [...this.#endListeners];
     this.#listeners.clear();
-    this.#ends.clear();
+    this.#endListeners.clear();
     for (const end of ends) end(why);
   }
 }
@@ -90,16 +90,16 @@ export function eventStream(
     const text = `option buffer is ${String(buffer)}, but must be an integer of at least 2`;
     throw new SmaltiError('BAD_OPTION', text, { details: { option: 'buffer', value: buffer } });
   }
-  return streamOf<GroupEvent>({
+  return createStream<GroupEvent>({
     clock,
     options: signal === undefined ? {} : { signal },
-    keep: (kept, event) => keep(kept, event, buffer),
+    keep: (kept, event) => bufferEvent(kept, event, buffer),
     begin: (give, end) => {
-      const listener = (news: InternalEvent): void => {
-        if (news.type !== 'position' && news.type !== 'safe') give({ ...news, time: clock.wallNow() });
+      const listener = (event: InternalEvent): void => {
+        if (event.type !== 'position' && event.type !== 'safe') give({ ...event, time: clock.wallNow() });
       };
       // The last event carries the reason of a failure, so the stream does not throw it.
-      if (events.over === null) return events.listen(listener, () => end());
+      if (events.endReason === null) return events.listen(listener, () => end());
       if (events.lastEvent !== null) listener(events.lastEvent);
       end();
       return () => {};
@@ -107,7 +107,7 @@ export function eventStream(
   });
 }
 
-function keep(kept: GroupEvent[], event: GroupEvent, buffer: number): void {
+function bufferEvent(kept: GroupEvent[], event: GroupEvent, buffer: number): void {
   kept.push(event);
   if (kept.length <= buffer) return;
   const [oldest] = kept;

@@ -1,15 +1,22 @@
 import type { Outcome, SmaltiError } from '@smalti/core';
-import { closed, type Distrust, distrusted, machineFailed, stopped, wasRemoved } from '../api/errors.ts';
+import {
+  closed,
+  machineFailed,
+  type QuarantineReason,
+  quarantinedError,
+  stopped,
+  wasRemoved,
+} from '../api/errors.ts';
 
 /** Tracks whether a group is running on this node and whether its state can be trusted, with the reason if not. */
 export class Health {
   #closed = false;
   #fault: SmaltiError | null = null;
-  #left: SmaltiError | null = null;
-  #distrust: Distrust | null = null;
-  #machine: { readonly cause: unknown } | null = null;
+  #removalError: SmaltiError | null = null;
+  #quarantineReason: QuarantineReason | null = null;
+  #machineFault: { readonly cause: unknown } | null = null;
   /** True while new calls are accepted. It is a field because every call reads it. */
-  takesCalls = true;
+  acceptsCalls = true;
 
   /** The fatal error that stopped the node, or null. */
   get fault(): SmaltiError | null {
@@ -17,84 +24,84 @@ export class Health {
   }
 
   /** True once the group has been closed, stopped or removed. */
-  get over(): boolean {
-    return this.#closed || this.#fault !== null || this.#left !== null;
+  get isEnded(): boolean {
+    return this.#closed || this.#fault !== null || this.#removalError !== null;
   }
 
   /** True if the state machine has failed. */
   get machineFailed(): boolean {
-    return this.#machine !== null;
+    return this.#machineFault !== null;
   }
 
   /** True if the local state can be read: the state machine works and is not quarantined. */
-  get answers(): boolean {
-    return this.#machine === null && this.#distrust === null;
+  get isReadable(): boolean {
+    return this.#machineFault === null && this.#quarantineReason === null;
   }
 
   /** The error for a failed state machine, or null. */
   get machineFailure(): SmaltiError | null {
-    return this.#machine === null ? null : machineFailed(this.#machine.cause, 'none');
+    return this.#machineFault === null ? null : machineFailed(this.#machineFault.cause, 'none');
   }
 
   /** The value that the state machine threw, if it has failed. */
   get machineCause(): unknown {
-    return this.#machine?.cause;
+    return this.#machineFault?.cause;
   }
 
   close(): void {
     this.#closed = true;
-    this.#changed();
+    this.#updateAcceptsCalls();
   }
 
   stop(fault: SmaltiError): void {
     this.#fault = fault;
-    this.#changed();
+    this.#updateAcceptsCalls();
   }
 
   /** Records that this node was removed from the group. */
-  leave(why: SmaltiError): void {
-    this.#left = why;
-    this.#changed();
+  recordRemoval(why: SmaltiError): void {
+    this.#removalError = why;
+    this.#updateAcceptsCalls();
   }
 
   /** Why this node left the group, or null. */
-  get left(): SmaltiError | null {
-    return this.#left;
+  get removalError(): SmaltiError | null {
+    return this.#removalError;
   }
 
   failMachine(cause: unknown): void {
-    this.#machine = { cause };
-    this.#changed();
+    this.#machineFault = { cause };
+    this.#updateAcceptsCalls();
   }
 
   /** Quarantines the state, or ends the quarantine if null. */
-  quarantine(why: Distrust | null): void {
-    this.#distrust = why;
-    this.#changed();
+  quarantine(why: QuarantineReason | null): void {
+    this.#quarantineReason = why;
+    this.#updateAcceptsCalls();
   }
 
   /** The reason for the quarantine, or null. */
-  get distrust(): Distrust | null {
-    return this.#distrust;
+  get quarantineReason(): QuarantineReason | null {
+    return this.#quarantineReason;
   }
 
-  #changed(): void {
-    this.takesCalls = !this.over && this.answers;
+  #updateAcceptsCalls(): void {
+    this.acceptsCalls = !this.isEnded && this.isReadable;
   }
 
   /** Returns the error for an ended group, or null. The state machine's health is not considered. */
-  overRefusal(outcome: Outcome): SmaltiError | null {
+  endedError(outcome: Outcome): SmaltiError | null {
     if (this.#closed) return closed(outcome);
     if (this.#fault !== null) return stopped(this.#fault, outcome);
-    return this.#left === null ? null : wasRemoved(this.#left, outcome);
+    return this.#removalError === null ? null : wasRemoved(this.#removalError, outcome);
   }
 
   /** Returns the error with which a new call is rejected, or null. */
   refusal(outcome: Outcome): SmaltiError | null {
-    const over = this.overRefusal(outcome);
+    const over = this.endedError(outcome);
     if (over !== null) return over;
-    if (this.#machine !== null) return machineFailed(this.#machine.cause, outcome);
-    if (this.#distrust !== null) return distrusted(this.#distrust, outcome);
+    if (this.#machineFault !== null) return machineFailed(this.#machineFault.cause, outcome);
+    if (this.#quarantineReason !== null) return quarantinedError(this.#quarantineReason, outcome);
     return null;
   }
 }

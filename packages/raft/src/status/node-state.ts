@@ -9,7 +9,7 @@ export class NodeState {
   readonly #events: GroupEvents;
   #leader: { readonly key: MemberKey | null; readonly term: Term } = { key: null, term: 0 as Term };
   /** The last known leader. */
-  #followed = this.#leader;
+  #lastLeaderKey = this.#leader;
   #role: { readonly role: Role; readonly term: Term } = { role: 'blank', term: 0 as Term };
   #online = false;
   readonly #positions: Record<Position, Cursor>;
@@ -29,7 +29,7 @@ export class NodeState {
 
   /** The id of the last known leader, even if there is none now. */
   get lastLeader(): PeerId | null {
-    return this.#followed.key === null ? null : memberId(this.#followed.key);
+    return this.#lastLeaderKey.key === null ? null : memberId(this.#lastLeaderKey.key);
   }
 
   get term(): Term {
@@ -37,8 +37,8 @@ export class NodeState {
   }
 
   /** The key of the last known leader, even if there is none now. */
-  get followed(): MemberKey | null {
-    return this.#followed.key;
+  get lastLeaderKey(): MemberKey | null {
+    return this.#lastLeaderKey.key;
   }
 
   get online(): boolean {
@@ -50,26 +50,27 @@ export class NodeState {
   }
 
   /** Updates the log, committed or applied position. */
-  moved(position: Position, to: Cursor): void {
+  setPosition(position: Position, to: Cursor): void {
     const from = this.#positions[position];
     this.#positions[position] = to;
     if (this.#events.hasListeners) this.#events.emit({ type: 'position', position, from, to });
   }
 
   /** Updates this node's role. */
-  plays(role: Role, term: Term): void {
+  setRole(role: Role, term: Term): void {
     if (role === this.#role.role && term === this.#role.term) return;
     this.#role = { role, term };
     this.#events.emit({ type: 'role', role, term });
   }
 
   /** @returns true for a new leader, or a new term of the same leader. */
-  follow(leader: MemberKey | null, term: Term): boolean {
+  setLeader(leader: MemberKey | null, term: Term): boolean {
     const before = this.#leader.key;
     this.#leader = { key: leader, term };
     // A leader that reappears in the same term still has the commands that were sent to it.
-    const another = leader !== null && (leader !== this.#followed.key || term !== this.#followed.term);
-    if (another) this.#followed = this.#leader;
+    const another =
+      leader !== null && (leader !== this.#lastLeaderKey.key || term !== this.#lastLeaderKey.term);
+    if (another) this.#lastLeaderKey = this.#leader;
     if (leader === null) this.setOnline(false);
     if (leader !== before) this.#events.emit({ type: 'leader', leader: this.leader, term });
     return another;
@@ -79,9 +80,9 @@ export class NodeState {
    * Sets the node online once it has applied the leader's announced commit index. The node stays online until it loses its leader. To go
    * online, it must also have applied an entry of the leader's term, because the commit index may be stale before then (Raft §8).
    */
-  catchUp(view: EngineView): void {
+  goOnlineIfCaughtUp(view: EngineView): void {
     if (this.#online || this.#leader.key === null) return;
-    const reached = view.role === 'leader' ? view.commit : view.announced;
+    const reached = view.role === 'leader' ? view.commit : view.leaderCommit;
     const { index, term } = this.#positions.applied;
     if (reached > 0 && index >= reached && term >= this.#leader.term) this.setOnline(true);
   }

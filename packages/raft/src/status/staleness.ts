@@ -1,5 +1,5 @@
 import type { Index } from '@smalti/core';
-import type { Fresh } from '../engine/state/substates.ts';
+import type { StalenessBound } from '../engine/state/substates.ts';
 
 /** The maximum number of staleness bounds that are kept while their log index has not been applied yet. */
 const MAX_PENDING_BOUNDS = 128;
@@ -8,13 +8,13 @@ const MAX_PENDING_BOUNDS = 128;
  * Computes an upper bound on the staleness of the applied state. Staleness is the time since a write that is missing here could have
  * been acknowledged elsewhere. Only this node's monotonic clock is used.
  */
-export class Age {
+export class Staleness {
   readonly #now: () => number;
   /** The bounds whose index has not been applied yet, in time order. */
-  #ahead: Fresh[] = [];
-  #noted: Fresh | null = null;
+  #pendingBounds: StalenessBound[] = [];
+  #lastBound: StalenessBound | null = null;
   /** Every write acknowledged before this time has been applied here. Null if no such time is known. */
-  #since: number | null = null;
+  #currentAsOf: number | null = null;
   /** The last reported applied index. */
   #applied = 0;
 
@@ -23,43 +23,44 @@ export class Age {
   }
 
   /** Records a bound: every write acknowledged before `fresh.at` is at or before `fresh.index`. */
-  note(fresh: Fresh | null, applied: Index): void {
-    this.#moved(applied);
-    if (fresh === null || fresh === this.#noted) return;
-    this.#noted = fresh;
+  recordBound(fresh: StalenessBound | null, applied: Index): void {
+    this.#resetIfMovedBack(applied);
+    if (fresh === null || fresh === this.#lastBound) return;
+    this.#lastBound = fresh;
     if (fresh.index <= applied) {
-      this.#reach(fresh);
+      this.#applyBound(fresh);
       return;
     }
-    this.#ahead.push(fresh);
+    this.#pendingBounds.push(fresh);
     // A node this far behind does not need every staleness bound, so keep every second one.
-    if (this.#ahead.length > MAX_PENDING_BOUNDS) this.#ahead = this.#ahead.filter((_, i) => i % 2 === 0);
+    if (this.#pendingBounds.length > MAX_PENDING_BOUNDS)
+      this.#pendingBounds = this.#pendingBounds.filter((_, i) => i % 2 === 0);
   }
 
   /** Updates the applied index. It decreases if an older checkpoint has replaced the state. */
   applied(index: Index): void {
-    this.#moved(index);
-    if (this.#ahead.length === 0) return;
-    for (const fresh of this.#ahead) if (fresh.index <= index) this.#reach(fresh);
-    this.#ahead = this.#ahead.filter((fresh) => fresh.index > index);
+    this.#resetIfMovedBack(index);
+    if (this.#pendingBounds.length === 0) return;
+    for (const fresh of this.#pendingBounds) if (fresh.index <= index) this.#applyBound(fresh);
+    this.#pendingBounds = this.#pendingBounds.filter((fresh) => fresh.index > index);
   }
 
   /** The staleness in milliseconds, rounded up, or null if unknown. */
   get ms(): number | null {
-    return this.#since === null ? null : Math.ceil(this.#now() - this.#since);
+    return this.#currentAsOf === null ? null : Math.ceil(this.#now() - this.#currentAsOf);
   }
 
   /** Discards all staleness bounds if the applied index has moved back, because the bounds no longer hold. */
-  #moved(applied: Index): void {
+  #resetIfMovedBack(applied: Index): void {
     if (applied < this.#applied) {
-      this.#ahead = [];
-      this.#noted = null;
-      this.#since = null;
+      this.#pendingBounds = [];
+      this.#lastBound = null;
+      this.#currentAsOf = null;
     }
     this.#applied = applied;
   }
 
-  #reach(fresh: Fresh): void {
-    if (this.#since === null || fresh.at > this.#since) this.#since = fresh.at;
+  #applyBound(fresh: StalenessBound): void {
+    if (this.#currentAsOf === null || fresh.at > this.#currentAsOf) this.#currentAsOf = fresh.at;
   }
 }

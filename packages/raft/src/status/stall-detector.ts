@@ -7,7 +7,7 @@ const STALL_SAMPLES = 10;
 /** The same for a checkpoint that nothing waits for. It yields to other work, and so may pause for longer. */
 const STUCK_CHECKPOINT_SAMPLES = 60;
 /** A stall that begins this soon after the end of another is a relapse. */
-const RELAPSE_MS = 30_000;
+const RELAPSE_WINDOW_MS = 30_000;
 
 /** The state of one kind of unfinished work. */
 export interface WorkSample {
@@ -32,9 +32,9 @@ export class StallDetector {
   readonly #clock: Clock;
   readonly #work: WorkSource;
   readonly #sampler: Retry;
-  readonly #store = new ProgressWatch(STALL_SAMPLES);
-  readonly #apply = new ProgressWatch(STALL_SAMPLES);
-  readonly #checkpoint = new ProgressWatch(STUCK_CHECKPOINT_SAMPLES);
+  readonly #storeWatch = new ProgressWatch(STALL_SAMPLES);
+  readonly #applyWatch = new ProgressWatch(STALL_SAMPLES);
+  readonly #checkpointWatch = new ProgressWatch(STUCK_CHECKPOINT_SAMPLES);
 
   /** @param sampled called after each sample. The verdict changes at no other time. */
   constructor(clock: Clock, sampleMs: number, work: WorkSource, sampled: () => void) {
@@ -47,21 +47,21 @@ export class StallDetector {
   }
 
   get stall(): StallStatus | null {
-    const stop = this.#store.stop ?? this.#apply.stop;
+    const stop = this.#storeWatch.stop ?? this.#applyWatch.stop;
     if (stop === null) return null;
-    const work = this.#store.stop === null ? 'apply' : 'store';
+    const work = this.#storeWatch.stop === null ? 'apply' : 'store';
     return { work, waitsFor: stop.waitsFor, ms: Math.floor(this.#clock.now() - stop.since) };
   }
 
   /** The reason why a checkpoint does not advance, or null. That alone is no stall, because the node still serves. */
   get checkpointWaitsFor(): string | null {
-    return this.#checkpoint.stop?.waitsFor ?? null;
+    return this.#checkpointWatch.stop?.waitsFor ?? null;
   }
 
   /** Called at the end of each event loop turn. */
   poll(): void {
-    const stop = this.#store.stop ?? this.#apply.stop ?? this.#checkpoint.stop;
-    if (stop !== null || this.#work.isBusy) this.#sampler.later();
+    const stop = this.#storeWatch.stop ?? this.#applyWatch.stop ?? this.#checkpointWatch.stop;
+    if (stop !== null || this.#work.isBusy) this.#sampler.schedule();
   }
 
   close(): void {
@@ -71,9 +71,9 @@ export class StallDetector {
   #sample(): void {
     const now = this.#clock.now();
     const { store, apply, checkpoint } = this.#work.sample();
-    this.#store.record(store, now);
-    this.#apply.record(apply, now);
-    this.#checkpoint.record(checkpoint, now);
+    this.#storeWatch.record(store, now);
+    this.#applyWatch.record(apply, now);
+    this.#checkpointWatch.record(checkpoint, now);
     this.poll();
   }
 }
@@ -94,9 +94,9 @@ class ProgressWatch {
   /** The number of the current sample. */
   #count = 0;
   /** The sample in which the work began or last advanced; null while there is no work. */
-  #advanced: { readonly count: number; readonly at: number } | null = null;
+  #lastAdvancedSample: { readonly count: number; readonly at: number } | null = null;
   /** The number of the first sample since the stop in which the work advanced, or null. */
-  #resumed: number | null = null;
+  #resumedAtSample: number | null = null;
   /** When the last stop ended. */
   #endedAt = Number.NEGATIVE_INFINITY;
 
@@ -106,17 +106,17 @@ class ProgressWatch {
 
   record(work: WorkSample | null, now: number): void {
     const count = ++this.#count;
-    if (work === null || work.hasAdvanced || this.#advanced === null) {
-      this.#advanced = work === null ? null : { count, at: now };
+    if (work === null || work.hasAdvanced || this.#lastAdvancedSample === null) {
+      this.#lastAdvancedSample = work === null ? null : { count, at: now };
       if (this.stop === null) return;
-      this.#resumed ??= count;
-      const isRelapse = this.stop.since < this.#endedAt + RELAPSE_MS;
-      if (count - this.#resumed < this.#maxSamples && (work !== null || isRelapse)) return;
+      this.#resumedAtSample ??= count;
+      const isRelapse = this.stop.since < this.#endedAt + RELAPSE_WINDOW_MS;
+      if (count - this.#resumedAtSample < this.#maxSamples && (work !== null || isRelapse)) return;
       this.stop = null;
       this.#endedAt = now;
-    } else if (count - this.#advanced.count >= this.#maxSamples) {
-      this.stop = { since: this.stop?.since ?? this.#advanced.at, waitsFor: work.waitsFor };
-      this.#resumed = null;
+    } else if (count - this.#lastAdvancedSample.count >= this.#maxSamples) {
+      this.stop = { since: this.stop?.since ?? this.#lastAdvancedSample.at, waitsFor: work.waitsFor };
+      this.#resumedAtSample = null;
     }
   }
 }

@@ -6,7 +6,7 @@ import {
   type SmaltiError,
   type Timer,
 } from '@smalti/core';
-import { because } from '../api/errors.ts';
+import { errorWithCause } from '../api/errors.ts';
 import type { CallOptions } from '../api/options.ts';
 
 /** The source and options of a stream. */
@@ -35,7 +35,7 @@ interface Waiter<T> {
 }
 
 /** Returns an async iterator that ends with the group or its abort signal, once its buffered values have been read. */
-export function streamOf<T>(source: Source<T>): ClosableIterator<T> {
+export function createStream<T>(source: Source<T>): ClosableIterator<T> {
   const buffer = new StreamBuffer(source);
   const iterator = new ClosableIterator(() => buffer);
   if (source.startsWithState === true) return iterator;
@@ -48,10 +48,10 @@ export function streamOf<T>(source: Source<T>): ClosableIterator<T> {
 class StreamBuffer<T> implements IteratorSource<T> {
   readonly survivesErrors = true;
   readonly #source: Source<T>;
-  readonly #kept: T[] = [];
+  readonly #buffer: T[] = [];
   #waiters: Waiter<T>[] = [];
-  #stop: (() => void) | null = null;
-  #over = false;
+  #unsubscribe: (() => void) | null = null;
+  #isEnded = false;
   /** The error with which the stream has ended, until a call of `next` has rejected with it. */
   #failure: SmaltiError | undefined;
 
@@ -62,16 +62,16 @@ class StreamBuffer<T> implements IteratorSource<T> {
   /** Rejects with `TIMEOUT` if no value arrives in time. The stream stays usable. */
   next(): Promise<IteratorResult<T>> {
     this.start();
-    const [kept] = this.#kept.splice(0, 1).map((value) => ({ done: false, value }) as const);
+    const [kept] = this.#buffer.splice(0, 1).map((value) => ({ done: false, value }) as const);
     if (kept !== undefined) return Promise.resolve(kept);
     return new Promise((resolve, reject) => {
-      if (this.#over) return this.#finish({ resolve, reject, timer: null });
+      if (this.#isEnded) return this.#finish({ resolve, reject, timer: null });
       const { clock, options } = this.#source;
       const { timeoutMs } = options;
       const expire = (): void => {
         this.#waiters = this.#waiters.filter((other) => other !== waiter);
         const text = `timed out after ${timeoutMs} ms waiting for the next item`;
-        reject(because('TIMEOUT', text, 'none', this.#source.offlineReason?.() ?? null));
+        reject(errorWithCause('TIMEOUT', text, 'none', this.#source.offlineReason?.() ?? null));
       };
       const timer = timeoutMs === undefined ? null : (clock.continuous ?? clock).setTimer(timeoutMs, expire);
       const waiter = { resolve, reject, timer };
@@ -80,34 +80,34 @@ class StreamBuffer<T> implements IteratorSource<T> {
   }
 
   async return(): Promise<void> {
-    this.#kept.length = 0;
+    this.#buffer.length = 0;
     this.#end();
   }
 
   start(): void {
-    if (this.#stop !== null || this.#over) return;
+    if (this.#unsubscribe !== null || this.#isEnded) return;
     const { signal } = this.#source.options;
     if (signal?.aborted) {
-      this.#over = true;
+      this.#isEnded = true;
       return;
     }
     const unsubscribe = onAbort([signal], () => this.#end());
     let unlisten = (): void => {};
-    this.#stop = () => {
+    this.#unsubscribe = () => {
       unlisten();
       unsubscribe();
     };
     unlisten = this.#source.begin(
-      (value) => this.#give(value),
+      (value) => this.#push(value),
       (failure) => this.#end(failure),
     );
   }
 
-  #give(value: T): void {
-    if (this.#over) return;
+  #push(value: T): void {
+    if (this.#isEnded) return;
     const waiter = this.#waiters.shift();
     if (waiter === undefined) {
-      this.#source.keep(this.#kept, value);
+      this.#source.keep(this.#buffer, value);
       return;
     }
     waiter.timer?.cancel();
@@ -115,10 +115,10 @@ class StreamBuffer<T> implements IteratorSource<T> {
   }
 
   #end(failure?: SmaltiError): void {
-    if (this.#over) return;
-    this.#over = true;
+    if (this.#isEnded) return;
+    this.#isEnded = true;
     this.#failure = failure;
-    this.#stop?.();
+    this.#unsubscribe?.();
     for (const waiter of this.#waiters.splice(0)) this.#finish(waiter);
   }
 
@@ -131,7 +131,7 @@ class StreamBuffer<T> implements IteratorSource<T> {
 }
 
 /** Buffers only the newest value, so that a slow consumer skips intermediate values. */
-export function newest<T>(kept: T[], value: T): void {
+export function keepOnlyNewest<T>(kept: T[], value: T): void {
   kept.length = 0;
   kept.push(value);
 }

@@ -4,9 +4,9 @@ import type { SyncStatus } from '../api/sync.ts';
 import type { EngineView } from '../engine/view.ts';
 
 /** The minimum interval between progress events, in milliseconds. */
-const PROGRESS_MS = 1_000;
+const PROGRESS_INTERVAL_MS = 1_000;
 
-interface Seen {
+interface Baseline {
   readonly configuration: Configuration;
   readonly full: boolean;
   readonly doubt: boolean;
@@ -19,35 +19,35 @@ interface Seen {
  */
 export class ViewEvents {
   readonly #clock: Pick<Clock, 'now'>;
-  readonly #emit: (news: GroupEventBody) => void;
-  #seen: Seen | null = null;
+  readonly #emit: (event: GroupEventBody) => void;
+  #baseline: Baseline | null = null;
   #progressAt = Number.NEGATIVE_INFINITY;
 
-  constructor(clock: Pick<Clock, 'now'>, emit: (news: GroupEventBody) => void) {
+  constructor(clock: Pick<Clock, 'now'>, emit: (event: GroupEventBody) => void) {
     this.#clock = clock;
     this.#emit = emit;
   }
 
   /** Drops the baseline for comparisons while there is no listener. */
-  forget(): void {
-    this.#seen = null;
+  dropBaseline(): void {
+    this.#baseline = null;
   }
 
-  update(view: Pick<EngineView, 'configuration' | 'full' | 'doubt'>, sync: SyncStatus | null): void {
-    const { configuration, full, doubt } = view;
-    const before = this.#seen;
-    this.#seen = { configuration, full, doubt, sync };
+  update(view: Pick<EngineView, 'configuration' | 'isDiskFull' | 'doubt'>, sync: SyncStatus | null): void {
+    const { configuration, isDiskFull, doubt } = view;
+    const before = this.#baseline;
+    this.#baseline = { configuration, full: isDiskFull, doubt, sync };
     if (before === null) return;
     if (configuration !== before.configuration) {
       const { voters, learners, outgoing } = configuration;
       this.#emit({ type: 'configuration', voters, learners, outgoing });
     }
-    if (full !== before.full) this.#emit({ type: 'disk', full });
+    if (isDiskFull !== before.full) this.#emit({ type: 'disk', full: isDiskFull });
     if (doubt !== before.doubt) this.#emit({ type: 'doubt', doubt });
-    if (sync !== null) this.#catchUp(before.sync, sync);
+    if (sync !== null) this.#emitCatchUpEvents(before.sync, sync);
   }
 
-  #catchUp(before: SyncStatus | null, now: SyncStatus): void {
+  #emitCatchUpEvents(before: SyncStatus | null, now: SyncStatus): void {
     const type = 'catch-up';
     const earlier = before?.session ?? null;
     const strategy = earlier?.strategy ?? null;
@@ -70,7 +70,7 @@ export class ViewEvents {
     }
     const { progress } = session;
     if (progress === null || progress === earlier?.progress) return;
-    if (this.#clock.now() < this.#progressAt + PROGRESS_MS) return;
+    if (this.#clock.now() < this.#progressAt + PROGRESS_INTERVAL_MS) return;
     this.#progressAt = this.#clock.now();
     this.#emit({ type, stage: 'progress', strategy: session.strategy, progress });
   }

@@ -1,16 +1,16 @@
 import type { Clock, Cursor, PeerId, SmaltiError } from '@smalti/core';
 import { callError, isFailure, notYetError, waitAborted } from '../api/errors.ts';
 import type { CallOptions, Role } from '../api/options.ts';
-import { atOnce, checkCallOptions, type WaitEnds, waitFor } from '../api/wait-for.ts';
+import { checkCallOptions, resolveImmediately, type WaitErrors, waitFor } from '../api/wait-for.ts';
 import type { Position, Reached, When } from '../api/when.ts';
 import type { CurrentGroupState, GroupEvents, InternalEvent } from './events.ts';
-import { newest, streamOf } from './stream.ts';
+import { createStream, keepOnlyNewest } from './stream.ts';
 
 /**
  * Returns the result of a wait if the event ends that wait, and otherwise null. A wait without a timeout lasts until it is aborted or
  * the group closes.
  */
-type Test<T> = (event: InternalEvent) => { readonly value: T } | null;
+type EventMatcher<T> = (event: InternalEvent) => { readonly value: T } | null;
 
 function movedTo(event: InternalEvent, position: Position): { readonly value: Cursor } | null {
   return event.type === 'position' && event.position === position ? { value: event.to } : null;
@@ -32,17 +32,17 @@ function checkPosition(position: Position): void {
 /** Implements {@link When}. */
 export class GroupWhen implements When {
   readonly #events: GroupEvents;
-  readonly #now: CurrentGroupState;
+  readonly #current: CurrentGroupState;
   readonly #clock: Clock;
 
   constructor(events: GroupEvents, now: CurrentGroupState, clock: Clock) {
     this.#events = events;
-    this.#now = now;
+    this.#current = now;
     this.#clock = clock;
   }
 
   leaderElected(options: CallOptions = {}): Promise<PeerId> {
-    const { leader } = this.#now;
+    const { leader } = this.#current;
     return this.#wait(
       leader === null ? null : { value: leader },
       (event) => (event.type === 'leader' && event.leader !== null ? { value: event.leader } : null),
@@ -55,27 +55,27 @@ export class GroupWhen implements When {
   }
 
   leaderIs(id: PeerId, options: CallOptions = {}): Promise<void> {
-    return this.#until(() => this.#now.leader === id, options);
+    return this.#until(() => this.#current.leader === id, options);
   }
 
   isLeader(options: CallOptions = {}): Promise<void> {
-    return this.#until(() => this.#now.leads, options);
+    return this.#until(() => this.#current.leads, options);
   }
 
   isFollower(options: CallOptions = {}): Promise<void> {
-    return this.#until(() => !this.#now.leads && this.#now.leader !== null, options);
+    return this.#until(() => !this.#current.leads && this.#current.leader !== null, options);
   }
 
   online(options: CallOptions = {}): Promise<void> {
-    return this.#until(() => this.#now.online, options);
+    return this.#until(() => this.#current.online, options);
   }
 
   offline(options: CallOptions = {}): Promise<void> {
-    return this.#until(() => !this.#now.online, options);
+    return this.#until(() => !this.#current.online, options);
   }
 
   safe(options: CallOptions = {}): Promise<void> {
-    return this.#until(() => this.#now.safe, options);
+    return this.#until(() => this.#current.safe, options);
   }
 
   reaches(position: Position, index: Reached, options: CallOptions = {}): Promise<Cursor> {
@@ -85,8 +85,8 @@ export class GroupWhen implements When {
       return Promise.reject(callError('BAD_OPTION', text, 'none'));
     }
     // An invalid position has no cursor, and `#wait` rejects it.
-    const now: Cursor | undefined = this.#now.position(position);
-    const reached: Test<Cursor> = (event) => {
+    const now: Cursor | undefined = this.#current.position(position);
+    const reached: EventMatcher<Cursor> = (event) => {
       const at = movedTo(event, position);
       return at !== null && at.value.index >= wanted ? at : null;
     };
@@ -106,30 +106,34 @@ export class GroupWhen implements When {
   }
 
   leaders(options: CallOptions = {}): AsyncIterable<PeerId | null> {
-    return this.#states(() => this.#now.leader, options);
+    return this.#streamValues(() => this.#current.leader, options);
   }
 
   roles(options: CallOptions = {}): AsyncIterable<Role> {
-    return this.#states(() => this.#now.role, options);
+    return this.#streamValues(() => this.#current.role, options);
   }
 
   onlineChanges(options: CallOptions = {}): AsyncIterable<boolean> {
-    return this.#states(() => this.#now.online, options);
+    return this.#streamValues(() => this.#current.online, options);
   }
 
   changes(position: Position, options: CallOptions = {}): AsyncIterable<Cursor> {
-    return this.#moves(position, (event) => movedTo(event, position), options);
+    return this.#streamPositions(position, (event) => movedTo(event, position), options);
   }
 
   advances(position: Position, options: CallOptions = {}): AsyncIterable<Cursor> {
-    return this.#moves(position, (event) => advancedTo(event, position), options);
+    return this.#streamPositions(position, (event) => advancedTo(event, position), options);
   }
 
   reverts(options: CallOptions = {}): AsyncIterable<Cursor> {
-    return this.#moves('log', revertedTo, options);
+    return this.#streamPositions('log', revertedTo, options);
   }
 
-  #moves(position: Position, test: Test<Cursor>, options: CallOptions): AsyncIterable<Cursor> {
+  #streamPositions(
+    position: Position,
+    test: EventMatcher<Cursor>,
+    options: CallOptions,
+  ): AsyncIterable<Cursor> {
     return this.#stream(position, options, (give) => (event) => {
       const found = test(event);
       if (found !== null) give(found.value);
@@ -137,7 +141,7 @@ export class GroupWhen implements When {
   }
 
   /** Streams the current value and then each change. */
-  #states<T>(read: () => T, options: CallOptions): AsyncIterable<T> {
+  #streamValues<T>(read: () => T, options: CallOptions): AsyncIterable<T> {
     return this.#stream(null, options, (give) => {
       let last = read();
       give(last);
@@ -159,15 +163,15 @@ export class GroupWhen implements When {
     checkCallOptions(options);
     if (position !== null) checkPosition(position);
     const events = this.#events;
-    return streamOf<T>({
+    return createStream<T>({
       clock: this.#clock,
       options,
-      offlineReason: () => this.#now.offlineReason(),
+      offlineReason: () => this.#current.offlineReason(),
       startsWithState: position === null,
-      keep: newest,
+      keep: keepOnlyNewest,
       begin: (give, end) => {
         const endWith = (why: SmaltiError): void => end(isFailure(why) ? why : undefined);
-        const over = events.over ?? (position === 'applied' ? this.#now.machineFailure : null);
+        const over = events.endReason ?? (position === 'applied' ? this.#current.machineFailure : null);
         if (over !== null) {
           endWith(over);
           return () => {};
@@ -192,20 +196,20 @@ export class GroupWhen implements When {
   /** @param position the awaited position, if any. A wait for `applied` fails once the state machine has failed. */
   #wait<T>(
     already: { readonly value: T } | null,
-    test: Test<T>,
+    test: EventMatcher<T>,
     options: CallOptions,
     position: Position | null = null,
   ): Promise<T> {
-    const ends: WaitEnds = {
+    const ends: WaitErrors = {
       outcome: 'none',
-      gaveUp: () => waitAborted(this.#now.offlineReason()),
-      late: () => notYetError(options.timeoutMs ?? 0, this.#now.offlineReason()),
+      abortError: () => waitAborted(this.#current.offlineReason()),
+      timeoutError: () => notYetError(options.timeoutMs ?? 0, this.#current.offlineReason()),
     };
     return waitFor<T>(this.#clock, options, ends, (resolve, reject) => {
       if (position !== null) checkPosition(position);
-      if (this.#events.over !== null) throw this.#events.over;
-      if (already !== null) return atOnce(resolve, already.value);
-      const { machineFailure } = this.#now;
+      if (this.#events.endReason !== null) throw this.#events.endReason;
+      if (already !== null) return resolveImmediately(resolve, already.value);
+      const { machineFailure } = this.#current;
       if (position === 'applied' && machineFailure !== null) throw machineFailure;
       return this.#events.listen((event) => {
         if (event.type === 'machine-failed' && position === 'applied') reject(event.error);

@@ -11,10 +11,10 @@ import type { GroupMessage } from '@smalti/wire';
 import type { GroupTopics, TopicInterest, TopicListener } from '../api/topics.ts';
 import type { GroupContext } from '../context/context.ts';
 import { type Bonds, keyOfBond } from '../peers/bonds.ts';
-import { ITEM_BYTES, TopicLink, type TopicLinkDeps } from './topic-link.ts';
+import { ITEM_OVERHEAD_BYTES, TopicLink, type TopicLinkDeps } from './topic-link.ts';
 
 /** The first group protocol version that has topics. An older peer would close the connection on receiving an unknown message. */
-const TOPICS_SINCE = 3;
+const MIN_TOPICS_PROTOCOL = 3;
 
 type Context = Pick<GroupContext, 'platform' | 'limits' | 'consensus'>;
 
@@ -31,11 +31,15 @@ export class MemberTopics implements GroupTopics {
   readonly #context: Context;
   readonly #bonds: Pick<Bonds, 'entries'>;
   readonly #deps: TopicLinkDeps;
-  readonly #own = { topics: new Map<string, number>(), patterns: new Map<string, number>(), version: 0 };
+  readonly #ownInterest = {
+    topics: new Map<string, number>(),
+    patterns: new Map<string, number>(),
+    version: 0,
+  };
   /** The topic link over each peer's current connection; null until topics are first used. */
   #links: Map<MemberKey, TopicLink> | null = null;
   /** The topic links to the members of one configuration. */
-  #members: { readonly of: Configuration; readonly links: readonly TopicLink[] } | null = null;
+  #memberLinks: { readonly of: Configuration; readonly links: readonly TopicLink[] } | null = null;
   readonly #waiters = new Set<Waiter>();
   #listener: TopicListener | null = null;
   #isFlushDue = false;
@@ -44,11 +48,16 @@ export class MemberTopics implements GroupTopics {
   constructor(context: Context, bonds: Pick<Bonds, 'entries'>, wire: TopicLinkDeps['wire']) {
     this.#context = context;
     this.#bonds = bonds;
-    this.#deps = { wire, own: this.#own, carriedBytes: context.limits.carriedBytes, wake: () => this.wake() };
+    this.#deps = {
+      wire,
+      own: this.#ownInterest,
+      carriedBytes: context.limits.carriedBytes,
+      wake: () => this.wake(),
+    };
   }
 
   get maxMessageBytes(): number {
-    return this.#deps.carriedBytes - ITEM_BYTES;
+    return this.#deps.carriedBytes - ITEM_OVERHEAD_BYTES;
   }
 
   listen(listener: TopicListener): void {
@@ -56,15 +65,15 @@ export class MemberTopics implements GroupTopics {
   }
 
   announce(table: keyof TopicInterest, name: string, subscribers: number): void {
-    if (subscribers === 0) this.#own[table].delete(name);
-    else this.#own[table].set(name, subscribers);
-    this.#own.version++;
+    if (subscribers === 0) this.#ownInterest[table].delete(name);
+    else this.#ownInterest[table].set(name, subscribers);
+    this.#ownInterest.version++;
     for (const link of this.#activate().values()) link.changed(table, name);
     this.wake();
   }
 
   whenAnnounced(timeoutMs: number, done: (error: SmaltiError | null) => void): void {
-    const { version } = this.#own;
+    const { version } = this.#ownInterest;
     this.#wait(
       timeoutMs,
       (link) => link.ackedVersion < /* mark: awaited-interest */ version,
@@ -78,12 +87,12 @@ export class MemberTopics implements GroupTopics {
 
   peers(): readonly TopicLink[] {
     const { configuration } = this.#context.consensus;
-    if (this.#members?.of !== configuration) {
+    if (this.#memberLinks?.of !== configuration) {
       const all = this.#activate();
       const links = membersOf(configuration).flatMap((member) => all.get(keyOf(member)) ?? []);
-      this.#members = { of: configuration, links: [...new Set(links)] };
+      this.#memberLinks = { of: configuration, links: [...new Set(links)] };
     }
-    return this.#members.links;
+    return this.#memberLinks.links;
   }
 
   get hasBacklog(): boolean {
@@ -122,15 +131,15 @@ export class MemberTopics implements GroupTopics {
   bonded(bond: Bond): void {
     if (this.#links === null) return;
     this.#links.delete(keyOfBond(bond));
-    if (bond.protocol >= /* mark: topics-protocol */ TOPICS_SINCE)
+    if (bond.protocol >= /* mark: topics-protocol */ MIN_TOPICS_PROTOCOL)
       this.#links.set(keyOfBond(bond), new TopicLink(bond, this.#deps));
-    this.#members = null;
+    this.#memberLinks = null;
     this.wake();
   }
 
   unbonded(peer: MemberKey): void {
     this.#links?.delete(peer);
-    this.#members = null;
+    this.#memberLinks = null;
     this.wake();
   }
 
@@ -163,7 +172,7 @@ export class MemberTopics implements GroupTopics {
   close(why: SmaltiError): void {
     this.#ended = why;
     this.#links = new Map();
-    this.#members = null;
+    this.#memberLinks = null;
     for (const waiter of this.#waiters) this.#settle(waiter, why);
   }
 

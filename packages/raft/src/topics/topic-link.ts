@@ -4,7 +4,7 @@ import type { TopicInterest, TopicMessageId, TopicPeer } from '../api/topics.ts'
 import type { PeerWire } from '../peers/peer-wire.ts';
 
 /** The encoding of one message or subscriber count takes at most this many bytes besides its name and payload. */
-export const ITEM_BYTES = 32;
+export const ITEM_OVERHEAD_BYTES = 32;
 /** A batch holds at most this many bytes, or else a single item. */
 const MAX_BATCH_BYTES = 256 * 1024;
 /** No batch is sent while this many bytes are unacknowledged, which leaves most of the bulk lane to state sync. */
@@ -16,7 +16,7 @@ const MAX_QUEUED_BYTES = 32 * 1024 * 1024;
 /** A peer whose subscriptions take more than this many bytes is sent every message. */
 const MAX_INTEREST_BYTES = 64 * 1024 * 1024;
 
-const TABLES = ['topics', 'patterns'] as const;
+const INTEREST_KINDS = ['topics', 'patterns'] as const;
 
 /** This node's interest: the topics and patterns that it has subscribers for. `version` counts the changes to that set. */
 export interface OwnInterest extends TopicInterest {
@@ -66,12 +66,12 @@ export class TopicLink implements TopicPeer {
   #queue: TopicMessage[] = [];
   #queuedBytes = 0;
   /** The topics of dropped messages, or `all` if the topic names do not fit into a batch. */
-  #lost: Set<string> | 'all' | null = null;
-  #lostBytes = 0;
+  #droppedTopics: Set<string> | 'all' | null = null;
+  #droppedTopicBytes = 0;
   #isOpen = /* mark: link-is-open-at-first */ false;
   #batches = 0;
   /** The batch that the connection's bulk lane has refused. */
-  #refused: Outgoing | null = null;
+  #refusedBatch: Outgoing | null = null;
   readonly #unacked: (Omit<Outgoing, 'batch'> & { readonly number: number; readonly messages: number })[] =
     [];
   #unackedBytes = 0;
@@ -105,11 +105,11 @@ export class TopicLink implements TopicPeer {
 
   /** True if the peer has acknowledged every message. */
   get isFlushed(): boolean {
-    return this.#queue.length === 0 && this.#refused === null && this.#unacked.length === 0;
+    return this.#queue.length === 0 && this.#refusedBatch === null && this.#unacked.length === 0;
   }
 
   send(topic: string, payload: Uint8Array, id?: TopicMessageId): void {
-    if (this.#lost !== null || this.#queuedBytes >= /* mark: topic-queue-limit */ MAX_QUEUED_BYTES) {
+    if (this.#droppedTopics !== null || this.#queuedBytes >= /* mark: topic-queue-limit */ MAX_QUEUED_BYTES) {
       this.#drop(topic);
       return;
     }
@@ -154,10 +154,10 @@ export class TopicLink implements TopicPeer {
     if (this.#ackDue !== null && wire.sendControl(this.bond, { type: 'topic-ack', number: this.#ackDue }))
       this.#ackDue = null;
     while (this.#isOpen && this.#unackedBytes < /* mark: topic-window */ MAX_UNACKED_BYTES) {
-      const next = this.#refused ?? this.#nextBatch();
+      const next = this.#refusedBatch ?? this.#nextBatch();
       if (next === null) return;
-      this.#refused = wire.sendBulk(this.bond, next.batch) ? null : next;
-      if (this.#refused !== null) return;
+      this.#refusedBatch = wire.sendBulk(this.bond, next.batch) ? null : next;
+      if (this.#refusedBatch !== null) return;
       const { number, messages } = next.batch;
       this.#unacked.push({ number, messages: messages.length, bytes: next.bytes, version: next.version });
       this.#unackedBytes += next.bytes;
@@ -181,21 +181,22 @@ export class TopicLink implements TopicPeer {
       return true;
     };
     const counts: TopicCount[] = [];
-    for (const table of TABLES) {
+    for (const table of INTEREST_KINDS) {
       for (const name of this.#changed[table]) {
         if (!fits(nameBytes(name))) break;
         this.#changed[table].delete(name);
         counts.push({ name, pattern: table === 'patterns', subscribers: own[table].get(name) ?? 0 });
       }
     }
-    const complete = TABLES.every((table) => this.#changed[table].size === 0);
+    const complete = INTEREST_KINDS.every((table) => this.#changed[table].size === 0);
     const countBytes = bytes;
     const end = this.#queue.findIndex(({ topic, payload }) => !fits(nameBytes(topic) + payload.length));
     const messages = this.#queue.splice(0, end < 0 ? this.#queue.length : end);
     this.#queuedBytes -= bytes - countBytes;
     if (end < 0) this.isSlow = false;
-    const lost = end < 0 && this.#lost !== null && fits(this.#lostBytes) ? this.#lost : null;
-    if (lost !== null) this.#lost = null;
+    const lost =
+      end < 0 && this.#droppedTopics !== null && fits(this.#droppedTopicBytes) ? this.#droppedTopics : null;
+    if (lost !== null) this.#droppedTopics = null;
     if (bytes === 0 && this.#batches > 0) return null;
     const losses = { lost: lost === null || lost === 'all' ? [] : [...lost], lostAll: lost === 'all' };
     const batch = {
@@ -210,11 +211,12 @@ export class TopicLink implements TopicPeer {
   }
 
   #drop(topic: string): void {
-    if (this.#lost === null) [this.#lost, this.#lostBytes] = [new Set(), 0];
-    if (this.#lost === 'all' || this.#lost.has(topic)) return;
-    this.#lost.add(topic);
-    this.#lostBytes += nameBytes(topic);
-    if (this.#lostBytes > this.#maxBatchBytes) [this.#lost, this.#lostBytes] = ['all', ITEM_BYTES];
+    if (this.#droppedTopics === null) [this.#droppedTopics, this.#droppedTopicBytes] = [new Set(), 0];
+    if (this.#droppedTopics === 'all' || this.#droppedTopics.has(topic)) return;
+    this.#droppedTopics.add(topic);
+    this.#droppedTopicBytes += nameBytes(topic);
+    if (this.#droppedTopicBytes > this.#maxBatchBytes)
+      [this.#droppedTopics, this.#droppedTopicBytes] = ['all', ITEM_OVERHEAD_BYTES];
   }
 
   #applyCount({ name, pattern, subscribers }: TopicCount): void {
@@ -232,5 +234,5 @@ export class TopicLink implements TopicPeer {
 
 /** A latin1 character takes up to two bytes in UTF-8. */
 function nameBytes(name: string): number {
-  return ITEM_BYTES + 2 * name.length;
+  return ITEM_OVERHEAD_BYTES + 2 * name.length;
 }

@@ -1,6 +1,6 @@
 import { noopMachine, type SnapshotStore } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
-import { checkCheckpoints, checkpointsOf } from '../../src/api/checkpoint-options.ts';
+import { checkCheckpoints, resolveCheckpointOptions } from '../../src/api/checkpoint-options.ts';
 
 const descriptor = { name: 'a store', version: '1', contract: 'snapshot-store', contractVersion: 1 };
 const store = { descriptor } as unknown as SnapshotStore;
@@ -8,7 +8,7 @@ const LOG = { durable: false };
 
 describe('checkpoint options', () => {
   it('have defaults', () => {
-    const { format, everyMs, abandonMs } = checkpointsOf({ store }, LOG);
+    const { format, everyMs, abandonMs } = resolveCheckpointOptions({ store }, LOG);
     expect(format.targetBytes).toBe(2048);
     expect(everyMs).toBe(3_600_000);
     expect(abandonMs).toBe(600_000);
@@ -22,14 +22,14 @@ describe('checkpoint options', () => {
     ['cutBytesPerSecond', 1000],
     ['abandonMs', 1.5],
   ])('refuse %s of %d, and name it', (option, value) => {
-    expect(() => checkpointsOf({ store, [option]: value }, LOG)).toThrow(
+    expect(() => resolveCheckpointOptions({ store, [option]: value }, LOG)).toThrow(
       expect.objectContaining({ code: 'BAD_OPTION', message: expect.stringContaining(option) }),
     );
   });
 
   it('reject an invalid format', () => {
     const format = { version: 1, minBytes: 1, targetBytes: 2, maxBytes: 3 };
-    expect(() => checkpointsOf({ store, format }, LOG)).toThrow(
+    expect(() => resolveCheckpointOptions({ store, format }, LOG)).toThrow(
       expect.objectContaining({ code: 'BAD_OPTION' }),
     );
   });
@@ -53,7 +53,7 @@ describe('checkpoint options', () => {
     (durable, declared, count, cuts) => {
       const manifests = () => Array.from({ length: count }) as never;
       const given = { ...store, manifests, ...(declared === undefined ? {} : { durable: declared }) };
-      expect(checkpointsOf({ store: given }, { durable }).cutsLog).toBe(cuts);
+      expect(resolveCheckpointOptions({ store: given }, { durable }).compactsLog).toBe(cuts);
     },
   );
 });

@@ -13,6 +13,6 @@ it('also accepts a key without its trailing newline', () => {
 it('leaves other keys as they are', () => {
   for (const each of [bytes(key), Uint8Array.of(...bytes(key), 0xff, 0x0a), bytes(`${'k'.repeat(15)}\n`)])
     expect(acceptedKeys([each])).toEqual([each]);
-  const most = Array.from({ length: 8 }, (_, i) => bytes(`${key}${i}\n`));
-  expect(acceptedKeys(most)).toEqual(most);
+  const max = Array.from({ length: 8 }, (_, i) => bytes(`${key}${i}\n`));
+  expect(acceptedKeys(max)).toEqual(max);
 });

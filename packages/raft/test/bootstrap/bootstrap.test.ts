@@ -15,7 +15,7 @@ import {
 } from '@smalti/core';
 import { Simulation, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
-import { listenMsOf } from '../../src/api/defaults.ts';
+import { bootstrapDelayMs } from '../../src/api/defaults.ts';
 import { Bootstrap, type GenesisEntry } from '../../src/bootstrap/bootstrap.ts';
 import type { ConnectedPeer } from '../../src/bootstrap/bootstrap-decision.ts';
 import { StoredClusters } from '../../src/bootstrap/stored-clusters.ts';
@@ -24,102 +24,109 @@ const GROUP = toGroupId('ab'.repeat(32));
 const LISTEN_MS = 5_000;
 
 /** Returns a node with an empty directory that will bootstrap its own cluster. */
-function blank(id: string, address = '', transport: Pick<Transport, 'isPlace'> = {}, peers: string[] = []) {
+function createUninitializedNode(
+  id: string,
+  address = '',
+  transport: Pick<Transport, 'isPlace'> = {},
+  peers: string[] = [],
+) {
   const sim = new Simulation({ seed: id });
-  const born: GenesisEntry[] = [];
+  const written: GenesisEntry[] = [];
   const faults: string[] = [];
   const write: GroupLog['write'] = (_, done) => done(null);
   const options = {
     groups: [GROUP],
-    named: new Map([id, ...peers].map((each) => [toPeerId(each), address])),
+    configuredPeers: new Map([id, ...peers].map((each) => [toPeerId(each), address])),
     platform: sim.node(id).ports,
     preference: 'normal',
     bootstrap: true,
     cluster: null,
-    holds: () => false,
-    listenMs: LISTEN_MS,
+    hasLogOfCluster: () => false,
+    bootstrapDelayMs: LISTEN_MS,
     log: { write },
     transport,
   };
   const self = `${id}@${toIncarnation('0'.repeat(32))}` as MemberKey;
-  const birth = new Bootstrap(
+  const bootstrapper = new Bootstrap(
     options as never,
     { self, note: () => {}, fail: ({ code }) => void faults.push(code) },
     {
-      founds: true,
+      mayBootstrap: true,
       machineVersion: 1,
-      discovered: () => null,
-      imminent: () => {},
-      met: () =>
+      discoveryDecision: () => null,
+      onImminent: () => {},
+      connectedPeers: () =>
         peers.map(
           (peer) =>
             ({
               peer: { id: peer, incarnation: '1'.repeat(32), cluster: null },
-              founders: null,
+              initialMembers: null,
             }) as ConnectedPeer,
         ),
-      over: () => faults.length > 0,
-      onBootstrapped: (one) => born.push(one),
+      isEnded: () => faults.length > 0,
+      onBootstrapped: (one) => written.push(one),
     },
   );
-  birth.check();
-  return { sim, birth, born, faults };
+  bootstrapper.check();
+  return { sim, bootstrapper, written, faults };
 }
 
 describe('a node without connected peers', () => {
   it('H5: bootstraps only after members of an existing cluster could have reached it', () => {
-    const { sim, birth, born } = blank('n1');
+    const { sim, bootstrapper, written } = createUninitializedNode('n1');
     sim.runSync(LISTEN_MS - 1);
-    expect(born).toHaveLength(0);
-    expect(birth.founding?.why).toContain('5 s after its start');
+    expect(written).toHaveLength(0);
+    expect(bootstrapper.waitStatus?.why).toContain('5 s after its start');
     sim.runSync(LISTEN_MS);
-    expect(born).toHaveLength(1);
+    expect(written).toHaveLength(1);
   });
 
   it('H5: does not bootstrap if a member reaches it first, since its disk may be missing', () => {
-    const other = blank('n2');
+    const other = createUninitializedNode('n2');
     other.sim.runSync(LISTEN_MS);
-    const [cluster] = other.born;
-    const { sim, birth, born } = blank('n1');
+    const [cluster] = other.written;
+    const { sim, bootstrapper, written } = createUninitializedNode('n1');
     sim.runSync(LISTEN_MS - 1);
-    birth.received(toPeerId('n2'), GROUP, cluster?.entry.frame ?? new Uint8Array(0), true);
+    bootstrapper.received(toPeerId('n2'), GROUP, cluster?.entry.frame ?? new Uint8Array(0), true);
     sim.runSync(2 * LISTEN_MS);
-    expect(born.map(({ genesis }) => genesis)).toEqual([cluster?.genesis]);
+    expect(written.map(({ genesis }) => genesis)).toEqual([cluster?.genesis]);
   });
 
   it('bootstraps even if a peer sends an invalid genesis entry', () => {
-    const { sim, birth, born } = blank('n1');
-    birth.received(toPeerId('n2'), GROUP, Uint8Array.of(1, 2, 3), true);
-    expect(born).toHaveLength(0);
+    const { sim, bootstrapper, written } = createUninitializedNode('n1');
+    bootstrapper.received(toPeerId('n2'), GROUP, Uint8Array.of(1, 2, 3), true);
+    expect(written).toHaveLength(0);
     sim.runSync(LISTEN_MS);
-    expect(born).toHaveLength(1);
+    expect(written).toHaveLength(1);
   });
 
   it('records no address for itself if it was given a wildcard address', () => {
     const addressOf = (isPlace: boolean): string | undefined => {
-      const { sim, born } = blank('n1', '0.0.0.0:9001', { isPlace: () => isPlace });
+      const { sim, written } = createUninitializedNode('n1', '0.0.0.0:9001', {
+        isPlace: () => isPlace,
+      });
       sim.runSync(LISTEN_MS);
-      return born[0]?.genesis.configuration.voters[0]?.address;
+      return written[0]?.genesis.configuration.voters[0]?.address;
     };
     expect([true, false].map(addressOf)).toEqual(['0.0.0.0:9001', '']);
   });
 
   it('listens first only if it can be dialled', () => {
     const store = { durable: true } as LogStore;
-    const waits = ['n1:9001', ''].map((address) => listenMsOf(store, { address } as Transport));
+    const waits = ['n1:9001', ''].map((address) => bootstrapDelayMs(store, { address } as Transport));
     expect(waits).toEqual([8_000, 0]);
   });
 });
 
 it('a node does not bootstrap while it waits for a cluster that it has met to add it', () => {
-  const other = blank('n9');
+  const other = createUninitializedNode('n9');
   other.sim.runSync(LISTEN_MS);
-  const { sim, birth, born, faults } = blank('n1', '', {}, ['n2']);
+  const { sim, bootstrapper, written, faults } = createUninitializedNode('n1', '', {}, ['n2']);
   sim.runSync(LISTEN_MS - 1);
-  birth.received(toPeerId('n9'), GROUP, other.born[0]?.entry.frame ?? new Uint8Array(0), false);
+  bootstrapper.received(toPeerId('n9'), GROUP, other.written[0]?.entry.frame ?? new Uint8Array(0), false);
   expect(faults).toEqual([]);
   sim.runSync(3 * LISTEN_MS);
-  expect([born, faults]).toEqual([[], ['ALREADY_BORN']]);
+  expect([written, faults]).toEqual([[], ['ALREADY_BORN']]);
 });
 
 it('a directory is known to have the log of a cluster when its group is closed', () => {

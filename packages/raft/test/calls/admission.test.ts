@@ -1,27 +1,27 @@
 import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
-import { limitsOf } from '../../src/api/defaults.ts';
+import { resolveLimits } from '../../src/api/defaults.ts';
 import { closed, Overloaded } from '../../src/api/errors.ts';
 import type { Limits } from '../../src/api/options.ts';
 import { Admission } from '../../src/calls/admission.ts';
 import { HandleCalls } from '../../src/calls/handle-calls.ts';
 
-function bench(limits: Partial<Limits>) {
+function createHarness(limits: Partial<Limits>) {
   const sim = new Simulation();
-  const admission = new Admission(sim.node('n').ports.clock, limitsOf(limits), {
+  const admission = new Admission(sim.node('n').ports.clock, resolveLimits(limits), {
     isFull: false,
     refusal: () => null,
-    late: () => null,
+    timeoutError: () => null,
   });
   return {
     sim,
     admission,
     take: (calls: HandleCalls, bytes: number): void => {
-      admission.admit(calls.share, bytes, null);
+      admission.admit(calls.pending, bytes, null);
     },
     refusal: (calls: HandleCalls, bytes: number): Overloaded => {
       try {
-        admission.admit(calls.share, bytes, null);
+        admission.admit(calls.pending, bytes, null);
       } catch (error) {
         if (error instanceof Overloaded) return error;
         throw error;
@@ -38,7 +38,7 @@ describe('pending calls', () => {
     ['maxPending', { maxPending: 2 }, 1, 2, 2],
     ['maxPendingBytes', { maxPendingBytes: 25 }, 1, 20, 22],
   ] as const)('are bounded by %s until capacity is released', (bound, limits, other, inUse, limit) => {
-    const { admission, take, refusal } = bench(limits);
+    const { admission, take, refusal } = createHarness(limits);
     const orders = [new HandleCalls(), new HandleCalls()] as const;
     take(orders[0], 10);
     take(orders[other], 10);
@@ -52,12 +52,12 @@ describe('pending calls', () => {
     });
     expect(error.details).toMatchObject({ bound, inUse, limit });
     expect(error.message).toContain(bound);
-    admission.give(orders[other].share, 10);
+    admission.release(orders[other].pending, 10);
     take(orders[0], 10);
   });
 
   it('of one handle leave capacity for the others', () => {
-    const { take, refusal } = bench({ maxHandlePending: 3, maxPending: 100 });
+    const { take, refusal } = createHarness({ maxHandlePending: 3, maxPending: 100 });
     const greedy = new HandleCalls();
     for (let i = 0; i < 3; i++) take(greedy, 1);
     refusal(greedy, 1);
@@ -65,7 +65,7 @@ describe('pending calls', () => {
   });
 
   it('of many handles leave a reserve for idle handles', () => {
-    const { take, refusal } = bench({ maxPending: 16, maxPendingBytes: 160 });
+    const { take, refusal } = createHarness({ maxPending: 16, maxPendingBytes: 160 });
     const [one, two] = [new HandleCalls(), new HandleCalls()];
     for (let i = 0; i < 7; i++) {
       take(one, 10);
@@ -78,43 +78,43 @@ describe('pending calls', () => {
   });
 
   it('may be one oversized command if nothing else is pending', () => {
-    const { admission, take, refusal } = bench({ maxHandleBytes: 10, maxPendingBytes: 10 });
+    const { admission, take, refusal } = createHarness({ maxHandleBytes: 10, maxPendingBytes: 10 });
     const order = new HandleCalls();
     take(order, 11);
     refusal(order, 1);
     refusal(new HandleCalls(), 1);
-    admission.give(order.share, 11);
+    admission.release(order.pending, 11);
     take(order, 5);
     refusal(order, 11);
   });
 
   it('count reads with commands per handle, and separately per group', () => {
-    const { admission, take, refusal } = bench({ maxHandlePending: 2, maxPending: 2 });
+    const { admission, take, refusal } = createHarness({ maxHandlePending: 2, maxPending: 2 });
     const order = new HandleCalls();
     take(order, 1);
-    admission.takeRead(order.share);
+    admission.admitRead(order.pending);
     expect(refusal(order, 1).bound).toBe('maxHandlePending');
-    expect(() => admission.takeRead(order.share)).toThrow(Overloaded);
+    expect(() => admission.admitRead(order.pending)).toThrow(Overloaded);
     const other = new HandleCalls();
     take(other, 1);
     expect(refusal(new HandleCalls(), 1).bound).toBe('maxPending');
-    admission.takeRead(new HandleCalls().share);
-    expect(() => admission.takeRead(new HandleCalls().share)).toThrow(Overloaded);
-    admission.giveRead(order.share);
-    admission.takeRead(new HandleCalls().share);
+    admission.admitRead(new HandleCalls().pending);
+    expect(() => admission.admitRead(new HandleCalls().pending)).toThrow(Overloaded);
+    admission.releaseRead(order.pending);
+    admission.admitRead(new HandleCalls().pending);
   });
 });
 
 describe('the retry hint', () => {
   it('is the time to drain enough at the recent rate', () => {
-    const { sim, admission, take, refusal } = bench({ maxHandlePending: 80 });
+    const { sim, admission, take, refusal } = createHarness({ maxHandlePending: 80 });
     const order = new HandleCalls();
     for (let i = 0; i < 80; i++) take(order, 1);
     // One call every 10 ms for two seconds. An eighth of the limit is 10 calls.
     for (let i = 0; i < 200; i++) {
       sim.runSync(sim.now + 10);
-      admission.give(order.share, 1);
-      admission.turn();
+      admission.release(order.pending, 1);
+      admission.endTurn();
       take(order, 1);
     }
     const { retryAfterMs } = refusal(order, 1);
@@ -123,7 +123,7 @@ describe('the retry hint', () => {
   });
 
   it('is the duration of a stall, within bounds', () => {
-    const { sim, take, refusal } = bench({ maxHandlePending: 1 });
+    const { sim, take, refusal } = createHarness({ maxHandlePending: 1 });
     const order = new HandleCalls();
     sim.runSync(60_000);
     take(order, 1);
@@ -135,13 +135,13 @@ describe('the retry hint', () => {
   });
 
   it('ignores what drained long ago', () => {
-    const { sim, admission, take, refusal } = bench({ maxHandlePending: 1 });
+    const { sim, admission, take, refusal } = createHarness({ maxHandlePending: 1 });
     const order = new HandleCalls();
     for (let i = 0; i < 1000; i++) {
       take(order, 1);
-      admission.give(order.share, 1);
+      admission.release(order.pending, 1);
     }
-    admission.turn();
+    admission.endTurn();
     take(order, 1);
     sim.runSync(3_000);
     expect(refusal(order, 1).retryAfterMs).toBe(3_000);
@@ -150,12 +150,12 @@ describe('the retry hint', () => {
 
 describe('waiting for capacity', () => {
   it('ends immediately if there is capacity', async () => {
-    const { admission } = bench({});
+    const { admission } = createHarness({});
     await admission.ready(new HandleCalls(), {});
   });
 
   it('ends immediately for every caller while there are no waiters, whether or not earlier callers send', async () => {
-    const { sim, admission } = bench({ maxHandlePending: 1 });
+    const { sim, admission } = createHarness({ maxHandlePending: 1 });
     const order = new HandleCalls();
     let ended = 0;
     for (let i = 0; i < 3; i++) {
@@ -168,25 +168,25 @@ describe('waiting for capacity', () => {
   });
 
   it('ends for as many waiters as fit, oldest first', async () => {
-    const { sim, admission, take } = bench({ maxHandlePending: 10, maxPending: 4 });
+    const { sim, admission, take } = createHarness({ maxHandlePending: 10, maxPending: 4 });
     const orders = Array.from({ length: 6 }, () => new HandleCalls());
     for (const order of orders.slice(0, 4)) take(order, 1);
     const reported: number[] = [];
     for (const [i, order] of orders.entries()) void admission.ready(order, {}).then(() => reported.push(i));
     await sim.settle();
     expect(reported).toEqual([]);
-    for (const order of orders.slice(0, 2)) admission.give(order.share, 1);
+    for (const order of orders.slice(0, 2)) admission.release(order.pending, 1);
     await sim.settle();
     expect(reported).toEqual([0, 1]);
     for (const order of orders.slice(0, 2)) take(order, 1);
     await sim.settle();
-    for (const order of orders.slice(2, 4)) admission.give(order.share, 1);
+    for (const order of orders.slice(2, 4)) admission.release(order.pending, 1);
     await sim.settle();
     expect(reported).toEqual([0, 1, 2, 3]);
   });
 
   it('on a full handle does not block other handles', async () => {
-    const { sim, admission, take } = bench({ maxHandlePending: 1, maxPending: 10 });
+    const { sim, admission, take } = createHarness({ maxHandlePending: 1, maxPending: 10 });
     const greedy = new HandleCalls();
     take(greedy, 1);
     let over = false;
@@ -199,7 +199,7 @@ describe('waiting for capacity', () => {
   });
 
   it('on a busy handle does not keep an idle handle from the reserve', async () => {
-    const { sim, admission, take } = bench({ maxPending: 8 });
+    const { sim, admission, take } = createHarness({ maxPending: 8 });
     const greedy = new HandleCalls();
     for (let i = 0; i < 7; i++) take(greedy, 1);
     const reported: string[] = [];
@@ -209,13 +209,13 @@ describe('waiting for capacity', () => {
     void admission.ready(new HandleCalls(), {}).then(() => reported.push('polite again'));
     await sim.settle();
     expect(reported).toEqual(['polite']);
-    for (let i = 0; i < 3; i++) admission.give(greedy.share, 1);
+    for (let i = 0; i < 3; i++) admission.release(greedy.pending, 1);
     await sim.settle();
     expect(reported).toEqual(['polite', 'greedy', 'greedy again', 'polite again']);
   });
 
   it('for a large command is not overtaken by small ones', async () => {
-    const { sim, admission, take } = bench({ maxPendingBytes: 10 });
+    const { sim, admission, take } = createHarness({ maxPendingBytes: 10 });
     const order = new HandleCalls();
     take(order, 4);
     take(order, 4);
@@ -224,22 +224,22 @@ describe('waiting for capacity', () => {
     void admission.ready(new HandleCalls(), { bytes: 1 }).then(() => reported.push('small'));
     await sim.settle();
     expect(reported).toEqual([]);
-    admission.give(order.share, 4);
+    admission.release(order.pending, 4);
     await sim.settle();
     expect(reported).toEqual([]);
-    admission.give(order.share, 4);
+    admission.release(order.pending, 4);
     await sim.settle();
     expect(reported).toEqual(['large', 'small']);
   });
 
   it.each([Number.NaN, -1, Number.POSITIVE_INFINITY])('is refused for %s bytes', async (bytes) => {
-    const { admission } = bench({});
+    const { admission } = createHarness({});
     const refused = { code: 'BAD_OPTION', details: { option: 'bytes', value: bytes } };
     await expect(admission.ready(new HandleCalls(), { bytes })).rejects.toMatchObject(refused);
   });
 
   it('ends on abort, timeout or close, and unblocks later waiters', async () => {
-    const { sim, admission, take } = bench({ maxPendingBytes: 10 });
+    const { sim, admission, take } = createHarness({ maxPendingBytes: 10 });
     const order = new HandleCalls();
     take(order, 5);
     const stop = new AbortController();

@@ -1,18 +1,20 @@
 import type { Entry, Index } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
-import { limitsOf } from '../../src/api/defaults.ts';
+import { resolveLimits } from '../../src/api/defaults.ts';
 import type { Limits } from '../../src/api/options.ts';
 import { Backlog } from '../../src/calls/backlog.ts';
 
-function bench(limits: Partial<Limits> = {}) {
+function createHarness(limits: Partial<Limits> = {}) {
   const sim = new Simulation();
-  const backlog = new Backlog(sim.node('n').ports.clock, limitsOf(limits));
+  const backlog = new Backlog(sim.node('n').ports.clock, resolveLimits(limits));
   let last = 0;
   const look = (commit: number): void => backlog.update(last as Index, commit as Index);
   const propose = (count: number, bytes = 44): void => {
     const frame = new Uint8Array(bytes);
-    backlog.proposed(Array.from({ length: count }, () => ({ index: ++last, frame }) as unknown as Entry));
+    backlog.recordProposed(
+      Array.from({ length: count }, () => ({ index: ++last, frame }) as unknown as Entry),
+    );
   };
   look(0);
   return { sim, backlog, look, propose };
@@ -20,38 +22,38 @@ function bench(limits: Partial<Limits> = {}) {
 
 describe('a leader’s uncommitted backlog', () => {
   it('H52: is limited in entries and in bytes', () => {
-    const { backlog, look, propose } = bench({ maxUncommitted: 100, maxUncommittedBytes: 60 * 300 });
-    expect(backlog.room).toEqual({ entries: 100, bytes: 18_000 });
+    const { backlog, look, propose } = createHarness({ maxUncommitted: 100, maxUncommittedBytes: 60 * 300 });
+    expect(backlog.capacity).toEqual({ entries: 100, bytes: 18_000 });
     propose(50);
-    expect(backlog.room).toEqual({ entries: 50, bytes: 3_000 });
+    expect(backlog.capacity).toEqual({ entries: 50, bytes: 3_000 });
     propose(10);
-    expect(backlog.room).toEqual({ entries: 40, bytes: 0 });
+    expect(backlog.capacity).toEqual({ entries: 40, bytes: 0 });
     look(50);
-    expect(backlog.room).toEqual({ entries: 90, bytes: 15_000 });
+    expect(backlog.capacity).toEqual({ entries: 90, bytes: 15_000 });
     look(60);
     propose(100, 10);
-    expect(backlog.room.entries).toBe(0);
-    backlog.forget();
+    expect(backlog.capacity.entries).toBe(0);
+    backlog.reset();
     look(60);
-    expect(backlog.room.entries).toBe(0);
+    expect(backlog.capacity.entries).toBe(0);
   });
 
   it('shrinks to what a majority stores in five seconds', async () => {
-    const { sim, backlog, look, propose } = bench();
+    const { sim, backlog, look, propose } = createHarness();
     propose(10_000);
     for (let commit = 1; commit <= 400; commit++) {
       await sim.runFor(10);
       look(commit);
     }
     // The commit rate is 100 entries per second.
-    expect(backlog.room.entries).toBeLessThan(550 - 9_600);
-    expect(backlog.room.entries).toBeGreaterThan(450 - 9_600);
+    expect(backlog.capacity.entries).toBeLessThan(550 - 9_600);
+    expect(backlog.capacity.entries).toBeGreaterThan(450 - 9_600);
     look(9_900);
-    expect(backlog.room.entries).toBeGreaterThan(10_000);
+    expect(backlog.capacity.entries).toBeGreaterThan(10_000);
   });
 
   it('H52: rejects calls that would not commit in time, with a retry hint', async () => {
-    const { sim, backlog, look, propose } = bench({ maxUncommitted: 300 });
+    const { sim, backlog, look, propose } = createHarness({ maxUncommitted: 300 });
     propose(300);
     backlog.setFull(true);
     for (let commit = 1; commit <= 400; commit++) {
@@ -59,7 +61,7 @@ describe('a leader’s uncommitted backlog', () => {
       if (commit < 100) expect(backlog.refusal(1_000_000, 1)).toBeNull();
       await sim.runFor(10);
       propose(1);
-      backlog.placed(1);
+      backlog.recordAppended(1);
       look(commit);
     }
     expect(backlog.refusal(700, 10_000)).toBeNull();
@@ -82,11 +84,11 @@ describe('a full backlog at the leader', () => {
   /** Returns a follower whose leader accepts 100 calls per second, and has refused the rest for `ms`. */
   async function jammed(ms: number) {
     const sim = new Simulation();
-    const backlog = new Backlog(sim.node('n').ports.clock, limitsOf());
+    const backlog = new Backlog(sim.node('n').ports.clock, resolveLimits());
     backlog.setFull(true);
     for (let passed = 0; passed < ms; passed += 10) {
       await sim.runFor(10);
-      backlog.placed(1);
+      backlog.recordAppended(1);
     }
     return backlog;
   }
@@ -109,8 +111,8 @@ describe('a full backlog at the leader', () => {
   it('causes no rejections during a burst, or after it has drained', async () => {
     const backlog = await jammed(900);
     expect(backlog.refusal(1_000_000, 1)).toBeNull();
-    expect(backlog.late(1)).toMatchObject({ code: 'OVERLOADED' });
+    expect(backlog.timeoutError(1)).toMatchObject({ code: 'OVERLOADED' });
     backlog.setFull(false);
-    expect(backlog.late(1)).toBeNull();
+    expect(backlog.timeoutError(1)).toBeNull();
   });
 });

@@ -11,10 +11,10 @@ it('H31: a forwarded command that cannot be decoded is not appended', () => {
     },
   };
   const place = { part: 0, of: 1, origin: '0'.repeat(16), request: 1 };
-  const envelopeOf = (first: number): Uint8Array =>
+  const createEnvelope = (first: number): Uint8Array =>
     encodeEnvelope({ type: 'plain', ...place, command: Uint8Array.of(first) });
   const look = rejectUndecodable({ commands });
-  const [good, bad] = [envelopeOf(65), envelopeOf(0)];
+  const [good, bad] = [createEnvelope(65), createEnvelope(0)];
   const follower = 'n2@1' as MemberKey;
   expect(look(good, follower)).toBe(good);
   expect(() => look(bad, follower)).toThrow('poison');

@@ -1,12 +1,12 @@
 import { type Meter, SmaltiError } from '@smalti/core';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { EndedCalls } from '../../src/calls/call-metrics.ts';
+import { CallMetrics } from '../../src/calls/call-metrics.ts';
 import type { GroupContext } from '../../src/context/context.ts';
 
 let now: number;
 let reported: unknown[];
 let woken: number;
-let ended: EndedCalls;
+let ended: CallMetrics;
 
 beforeEach(() => {
   now = 100;
@@ -19,7 +19,7 @@ beforeEach(() => {
     observeMany: (name, value, times) => reported.push([name, value, times]),
   };
   const platform = { clock: { now: () => now }, meter } as GroupContext['platform'];
-  ended = new EndedCalls({ platform, wake: () => woken++ });
+  ended = new CallMetrics({ platform, wake: () => woken++ });
 });
 
 describe('call metrics', () => {
@@ -27,13 +27,13 @@ describe('call metrics', () => {
     const first = ended.now;
     now = 101;
     expect(ended.now).toBe(first);
-    ended.turn();
+    ended.endTurn();
     const second = ended.now;
     expect(woken).toBe(2);
     now = 110;
-    for (let i = 0; i < 1_000; i++) ended.commands.ended(first, null);
-    for (let i = 0; i < 10; i++) ended.commands.ended(second, null);
-    ended.reads.ended(second, null);
+    for (let i = 0; i < 1_000; i++) ended.commands.recordCall(first, null);
+    for (let i = 0; i < 10; i++) ended.commands.recordCall(second, null);
+    ended.reads.recordCall(second, null);
     expect(reported).toEqual([['group.command_ms', 10, 1_000]]);
     ended.report();
     expect(reported.slice(1)).toEqual([
@@ -52,8 +52,8 @@ describe('call metrics', () => {
       new SmaltiError('UNKNOWN_OUTCOME', 'late', { outcome: 'unknown' }),
       new SmaltiError('REJECTED', 'no', { outcome: 'not-applied' }),
     ];
-    for (const error of failures) ended.commands.ended(ended.now, error);
-    ended.reads.ended(ended.now, new Error('a machine throws what it likes') as SmaltiError);
+    for (const error of failures) ended.commands.recordCall(ended.now, error);
+    ended.reads.recordCall(ended.now, new Error('a machine throws what it likes') as SmaltiError);
     expect(reported).toEqual([
       ['group.commands', 1, { outcome: 'not-applied' }],
       ['group.errors', 1, { code: 'OVERLOADED' }],

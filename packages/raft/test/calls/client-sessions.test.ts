@@ -9,13 +9,13 @@ describe('a handle’s session', () => {
     const own = new OwnSession(KEY, 5 as Index);
     for (let i = 0; i < 4; i++) own.next();
     own.applied(4);
-    own.keep(3);
-    own.keep(2);
+    own.retainResult(3);
+    own.retainResult(2);
     expect(own.next()).toMatchObject({ sequence: 5, through: 1 });
-    expect(own.placeOf(1)).toMatchObject({ sequence: 1, through: 0, opening: 5 });
-    own.asked(2);
+    expect(own.envelopeFieldsFor(1)).toMatchObject({ sequence: 1, through: 0, opening: 5 });
+    own.releaseResult(2);
     expect(own.next().through).toBe(2);
-    own.asked(3);
+    own.releaseResult(3);
     expect(own.next().through).toBe(4);
   });
 
@@ -24,8 +24,8 @@ describe('a handle’s session', () => {
     const own = sessions.begin(KEY, 5 as Index, null);
     own.next();
     const session = sessionIdOf(KEY);
-    expect(() => sessions.checkGiven({ session, sequence: 1 })).not.toThrow();
-    expect(() => sessions.checkGiven({ session, sequence: 2 })).toThrow(
+    expect(() => sessions.checkOutcomeRequest({ session, sequence: 1 })).not.toThrow();
+    expect(() => sessions.checkOutcomeRequest({ session, sequence: 2 })).toThrow(
       expect.objectContaining({ code: 'OUT_OF_ORDER' }),
     );
   });

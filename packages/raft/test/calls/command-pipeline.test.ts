@@ -15,7 +15,7 @@ import {
 import { Simulation } from '@smalti/simulator';
 import type { GroupMessage } from '@smalti/wire';
 import { describe, expect, it, vi } from 'vitest';
-import { limitsOf, MAX_BATCH_BYTES } from '../../src/api/defaults.ts';
+import { MAX_BATCH_BYTES, resolveLimits } from '../../src/api/defaults.ts';
 import type { Limits } from '../../src/api/options.ts';
 import { Admission } from '../../src/calls/admission.ts';
 import { Backlog } from '../../src/calls/backlog.ts';
@@ -25,18 +25,18 @@ import { Forwarding } from '../../src/calls/forwarding.ts';
 import { HandleCalls } from '../../src/calls/handle-calls.ts';
 import { Proposals } from '../../src/calls/proposals.ts';
 import type { Settle } from '../../src/calls/request.ts';
-import { BLANK } from '../../src/context/context.ts';
+import { UNINITIALIZED_CONSENSUS } from '../../src/context/context.ts';
 
 const TERM = 5 as Term;
 const LEADER = 'leader@1' as MemberKey;
 const FOLLOWER = 'follower@1' as MemberKey;
 /** The fixed bytes used wherever randomness is needed. */
-const DRAWN = new Uint8Array(16).fill(7);
-const SESSION = sessionKeyAt(DRAWN, 0);
+const RANDOM_BYTES = new Uint8Array(16).fill(7);
+const SESSION = sessionKeyAt(RANDOM_BYTES, 0);
 
 type Forward = Extract<GroupMessage, { type: 'forward' }>;
 
-function bench(given: Partial<Limits> = {}, beforeAppend: BeforeAppend = (envelope) => envelope) {
+function createHarness(given: Partial<Limits> = {}, beforeAppend: BeforeAppend = (envelope) => envelope) {
   const sim = new Simulation();
   const { clock } = sim.node('n').ports;
   const forwards: Forward[] = [];
@@ -45,10 +45,10 @@ function bench(given: Partial<Limits> = {}, beforeAppend: BeforeAppend = (envelo
   const terms = { leader: TERM };
   const handing = { over: false };
   const lane = { full: false };
-  const limits = limitsOf(given);
-  const room = { ...limits };
+  const limits = resolveLimits(given);
+  const capacity = { ...limits };
   const common = {
-    platform: { clock, random: { bytes: () => DRAWN } } as never,
+    platform: { clock, random: { bytes: () => RANDOM_BYTES } } as never,
     applied: () => ({ index: 0 as Index, term: 0 as Term }),
     note: () => {},
     offlineReason: () => null,
@@ -57,14 +57,14 @@ function bench(given: Partial<Limits> = {}, beforeAppend: BeforeAppend = (envelo
   const follower = {
     ...common,
     limits,
-    consensus: { ...BLANK, leader: LEADER, term: TERM },
+    consensus: { ...UNINITIALIZED_CONSENSUS, leader: LEADER, term: TERM },
     send: (_: MemberKey, body: GroupMessage) => forwards.push(body as Forward) > 0,
   };
   const leader = {
     ...common,
-    limits: room,
+    limits: capacity,
     consensus: {
-      ...BLANK,
+      ...UNINITIALIZED_CONSENSUS,
       leads: true,
       get term() {
         return terms.leader;
@@ -88,20 +88,20 @@ function bench(given: Partial<Limits> = {}, beforeAppend: BeforeAppend = (envelo
   const idle = new Backlog(clock, limits);
   const waiting = new Backlog(clock, limits);
   const commands = new Commands('00'.repeat(8), follower, new Admission(clock, limits, waiting));
-  const forwarding = new Forwarding(follower, commands, waiting, { later: () => {} });
+  const forwarding = new Forwarding(follower, commands, waiting, { schedule: () => {} });
   const own = new Commands('11'.repeat(8), leader, new Admission(clock, limits, idle));
   const proposals = new Proposals(leader, own, backlog, beforeAppend);
   const calls = new HandleCalls();
   /** Delivers the next forwarded command to the leader, which has capacity for `bytes`. */
   const arrive = (bytes = 1_000_000): void => {
     const forward = forwards.shift();
-    room.maxPendingBytes = bytes;
+    capacity.maxPendingBytes = bytes;
     if (forward !== undefined) proposals.receive(FOLLOWER, TERM, forward.id, forward.envelopes);
   };
   /** The follower gets every reply. */
   const answer = (): void => {
     for (const { id, first, ...cause } of replies.splice(0))
-      forwarding.answered(LEADER, TERM, id, first as Index, cause);
+      forwarding.handleReply(LEADER, TERM, id, first as Index, cause);
   };
   return {
     sim,
@@ -120,19 +120,19 @@ function bench(given: Partial<Limits> = {}, beforeAppend: BeforeAppend = (envelo
     lane,
     send: (value: number, feed = false, settle: Settle = () => {}): void => {
       commands.send([new Uint8Array([value])], { type: feed ? 'feed' : 'session' }, calls, {}, settle);
-      commands.turn();
-      forwarding.turn();
+      commands.endTurn();
+      forwarding.endTurn();
     },
     arrive,
     answer,
     /** In each round, the follower receives all replies and resends refused commands, and the leader accepts them all. */
-    goOn: (rounds = 1): void => {
+    proceed: (rounds = 1): void => {
       for (let round = 0; round < rounds; round++) {
         answer();
         forwarding.release();
-        forwarding.turn();
+        forwarding.endTurn();
         while (forwards.length > 0) arrive();
-        proposals.turn(false);
+        proposals.endTurn(false);
       }
     },
   };
@@ -143,13 +143,13 @@ describe('a forwarded command', () => {
     // The command must not be accepted in a later term: the follower may have applied an entry of that term, and reported the command as
     // lost.
     for (const when of ['before it came', 'while it waited'] as const) {
-      const { send, arrive, proposals, replies, log, terms } = bench();
+      const { send, arrive, proposals, replies, log, terms } = createHarness();
       const later = (TERM + 2) as Term;
       send(1);
       if (when === 'before it came') terms.leader = later;
       arrive();
       terms.leader = later;
-      proposals.turn(false);
+      proposals.endTurn(false);
       expect(log, when).toEqual([]);
       expect(
         replies.map(({ term, first }) => ({ term, first })),
@@ -159,27 +159,27 @@ describe('a forwarded command', () => {
   });
 
   it('is never overtaken by a later one, even if only the first was refused for capacity', () => {
-    const { send, arrive, answer, forwarding, proposals, forwards, log } = bench();
+    const { send, arrive, answer, forwarding, proposals, forwards, log } = createHarness();
     send(1);
     send(2);
     arrive(0);
     arrive();
     send(3);
     arrive();
-    proposals.turn(false);
+    proposals.endTurn(false);
     expect(log).toEqual([]);
     answer();
     send(4);
     forwarding.release();
-    forwarding.turn();
+    forwarding.endTurn();
     expect(forwards).toHaveLength(1);
     arrive();
-    proposals.turn(false);
+    proposals.endTurn(false);
     expect(log).toEqual([1, 2, 3, 4]);
   });
 
   it('H52: times out as overloaded if no leader accepted it, and otherwise as unknown', async () => {
-    const { sim, send, arrive, answer, goOn, forwarding } = bench();
+    const { sim, send, arrive, answer, proceed, forwarding } = createHarness();
     const ends: Record<number, unknown> = {};
     const ask = (value: number): void =>
       send(value, false, (error) => {
@@ -193,10 +193,10 @@ describe('a forwarded command', () => {
     for (const value of [1, 2])
       expect(ends[value]).toMatchObject({ code: 'OVERLOADED', outcome: 'not-applied', retryable: true });
     // The sequence numbers of the refused commands are consumed, and then nothing is pending.
-    goOn(2);
+    proceed(2);
     ask(3);
     forwarding.leaderLost();
-    forwarding.turn();
+    forwarding.endTurn();
     arrive(0);
     answer();
     await sim.runFor(1.1 * DEFAULT_CALL_TIMEOUT_MS);
@@ -204,82 +204,82 @@ describe('a forwarded command', () => {
   });
 
   it('is counted with its memory overhead, however short it is', () => {
-    const { send, arrive, proposals, log } = bench();
+    const { send, arrive, proposals, log } = createHarness();
     for (let value = 1; value <= 100; value++) {
       send(value);
       arrive(10_000);
     }
-    proposals.turn(false);
+    proposals.endTurn(false);
     expect(log.length).toBeGreaterThan(10);
     expect(log.length).toBeLessThan(50);
   });
 
   it('is appended in batches up to the byte limit, plus one forward', () => {
-    const { proposals, log } = bench();
+    const { proposals, log } = createHarness();
     const command = new Uint8Array(0.4 * MAX_BATCH_BYTES);
     const place = { session: SESSION, through: 0, opening: null, part: 0, of: 1 };
     for (let id = 1; id <= 5; id++) {
       const envelope = encodeEnvelope({ type: 'command', ...place, sequence: id, command });
       proposals.receive(FOLLOWER, TERM, id, [envelope]);
     }
-    proposals.turn(false);
+    proposals.endTurn(false);
     expect(log).toHaveLength(3);
-    proposals.turn(false);
+    proposals.endTurn(false);
     expect(log).toHaveLength(5);
   });
 
   it('waits while the backlog is full, and keeps its order', () => {
-    const { send, goOn, arrive, proposals, backlog, log } = bench({ maxUncommitted: 10 });
+    const { send, proceed, arrive, proposals, backlog, log } = createHarness({ maxUncommitted: 10 });
     backlog.update(0 as Index, 0 as Index);
     for (let value = 1; value <= 50; value++) {
       send(value);
       arrive();
       backlog.update(log.length as Index, 0 as Index);
-      proposals.turn(false);
+      proposals.endTurn(false);
     }
     expect(log).toHaveLength(10);
-    goOn(3);
+    proceed(3);
     expect(log).toHaveLength(10);
     while (log.length < 50) {
       backlog.update(log.length as Index, log.length as Index);
-      goOn();
+      proceed();
     }
     expect(log).toEqual(Array.from({ length: 50 }, (_, i) => i + 1));
   });
 
   it('keeps its order through repeated refusals', () => {
-    const { send, arrive, answer, goOn, forwarding, proposals, log } = bench();
+    const { send, arrive, answer, proceed, forwarding, proposals, log } = createHarness();
     for (let value = 1; value <= 20; value++) {
       send(value);
       arrive(value % 3 === 0 ? 1_000_000 : 0);
       if (value % 2 === 0) answer();
       forwarding.release();
-      forwarding.turn();
-      proposals.turn(false);
+      forwarding.endTurn();
+      proposals.endTurn(false);
     }
-    goOn(5);
+    proceed(5);
     expect(log).toEqual(Array.from({ length: 20 }, (_, i) => i + 1));
   });
 
   it('H7: is appended once if a leader refuses it during a transfer and accepts later ones', () => {
-    const { send, arrive, answer, goOn, proposals, log, handing } = bench();
+    const { send, arrive, answer, proceed, proposals, log, handing } = createHarness();
     handing.over = true;
     send(1);
     arrive();
-    proposals.turn(false);
+    proposals.endTurn(false);
     // The leadership transfer fails, and the leader accepts commands again before the follower learns of the refusals.
     handing.over = false;
     send(2);
     arrive();
-    proposals.turn(false);
+    proposals.endTurn(false);
     answer();
     send(3);
-    goOn();
+    proceed();
     expect(log).toEqual([1, 2, 3]);
   });
 
   it('keeps its order after a refusal that could not be sent at first', () => {
-    const { send, arrive, goOn, proposals, log, lane } = bench();
+    const { send, arrive, proceed, proposals, log, lane } = createHarness();
     send(1);
     send(2);
     lane.full = true;
@@ -288,25 +288,25 @@ describe('a forwarded command', () => {
     lane.full = false;
     send(3);
     arrive();
-    proposals.turn(false);
-    goOn(3);
+    proposals.endTurn(false);
+    proceed(3);
     expect(log).toEqual([1, 2, 3]);
   });
 
   it('gets its refusal as soon as that can be sent, even without a later forward', () => {
-    const { send, arrive, goOn, proposals, log, lane } = bench();
+    const { send, arrive, proceed, proposals, log, lane } = createHarness();
     send(1);
     lane.full = true;
     arrive(0);
-    proposals.turn(false);
+    proposals.endTurn(false);
     lane.full = false;
-    proposals.turn(false);
-    goOn();
+    proposals.endTurn(false);
+    proceed();
     expect(log).toEqual([1]);
   });
 
   it('gets its refusal after an unsent one whose batch the follower has already requeued', () => {
-    const { send, arrive, answer, goOn, forwarding, proposals, log, lane } = bench();
+    const { send, arrive, answer, proceed, forwarding, proposals, log, lane } = createHarness();
     send(1);
     arrive(0);
     send(2);
@@ -314,78 +314,78 @@ describe('a forwarded command', () => {
     arrive();
     answer();
     forwarding.release();
-    forwarding.turn();
+    forwarding.endTurn();
     arrive();
     lane.full = false;
-    proposals.turn(false);
-    goOn(3);
+    proposals.endTurn(false);
+    proceed(3);
     expect(log).toEqual([1, 2]);
   });
 
   it('is forgotten when a later one is confirmed, if its own reply was not sent', () => {
-    const { send, arrive, answer, forwarding, proposals, lane } = bench();
+    const { send, arrive, answer, forwarding, proposals, lane } = createHarness();
     for (let value = 1; value <= 5; value++) {
       lane.full = value < 5;
       send(value);
       arrive();
-      proposals.turn(false);
+      proposals.endTurn(false);
     }
     answer();
     expect(forwarding.unanswered).toBe(0);
   });
 
   it('from an earlier process gets no reply in the next, which restarts its numbering', () => {
-    const { send, arrive, proposals, replies } = bench();
+    const { send, arrive, proposals, replies } = createHarness();
     send(1);
     arrive();
     proposals.forget(FOLLOWER);
-    proposals.turn(false);
+    proposals.endTurn(false);
     expect(replies).toEqual([]);
   });
 
   it('H7: is resent in order and under its number after a leader is lost, unless it was fed', () => {
-    const { send, arrive, forwarding, proposals, forwards, log } = bench();
+    const { send, arrive, forwarding, proposals, forwards, log } = createHarness();
     send(1);
     send(2, true);
     send(3);
     const before = forwards.flatMap(({ envelopes }) => envelopes.map((bytes) => decodeEnvelope(bytes)));
     arrive();
-    proposals.turn(false);
+    proposals.endTurn(false);
     forwarding.leaderLost();
     forwards.length = 0;
-    forwarding.turn();
+    forwarding.endTurn();
     const again = forwards.flatMap(({ envelopes }) => envelopes.map((bytes) => decodeEnvelope(bytes)));
     expect(again).toEqual(before.filter(({ type }) => type === 'command'));
     expect(again.map((envelope) => 'sequence' in envelope && envelope.sequence)).toEqual([1, 2]);
     arrive();
-    proposals.turn(false);
+    proposals.endTurn(false);
     expect(log).toEqual([1, 1, 3]);
   });
 
   it('is resent as a fill if its caller has given up', () => {
-    const { forwarding, commands, forwards } = bench();
+    const { forwarding, commands, forwards } = createHarness();
     const stop = new AbortController();
     const ends: unknown[] = [];
     const settle = (error: unknown): void => void ends.push(error);
     const { signal } = stop;
     commands.send([new Uint8Array([7])], { type: 'session' }, new HandleCalls(), { signal }, settle);
-    forwarding.turn();
+    forwarding.endTurn();
     stop.abort();
     const id = { session: sessionIdOf(SESSION), sequence: 1 };
     expect(ends).toMatchObject([{ code: 'ABORTED', outcome: 'unknown', details: { id } }]);
     forwarding.leaderLost();
-    forwarding.turn();
+    forwarding.endTurn();
     const last = forwards.at(-1)?.envelopes.map((bytes) => decodeEnvelope(bytes));
     expect(last).toMatchObject([{ type: 'fill', sequence: 1, through: 0, opening: 0 }]);
-    commands.settled(SESSION, 1, { type: 'filled' });
+    commands.settleSequence(SESSION, 1, { type: 'filled' });
     expect(commands.size).toBe(0);
     expect(ends).toHaveLength(1);
   });
 
   it('H6: has an unknown outcome once sent, even while it waits to be resent', () => {
-    const { send, commands } = bench();
+    const { send, commands } = createHarness();
     send(1);
-    commands.recall();
+    commands.requeueAfterLeaderLoss();
     const outcomes: string[] = [];
     commands.failAll((outcome) => {
       outcomes.push(outcome);
@@ -395,18 +395,18 @@ describe('a forwarded command', () => {
   });
 
   it('H6: keeps waiting if it reaches the log before the command that opens its session', () => {
-    const { send, commands } = bench();
+    const { send, commands } = createHarness();
     const ends: unknown[] = [];
     for (const value of [1, 2]) send(value, false, (error) => void ends.push(error));
-    commands.unknown({ session: SESSION, sequence: 2, through: 0, opening: null });
+    commands.onUnknownSession({ session: SESSION, sequence: 2, through: 0, opening: null });
     expect([ends, commands.size]).toEqual([[], 2]);
     // The table refuses to open the session, so it can never begin.
-    commands.unknown({ session: SESSION, sequence: 1, through: 0, opening: 0 as Index });
+    commands.onUnknownSession({ session: SESSION, sequence: 1, through: 0, opening: 0 as Index });
     expect([ends.length, commands.size]).toEqual([2, 0]);
   });
 
   it('leaves no listener on its caller’s signal', () => {
-    const { commands } = bench();
+    const { commands } = createHarness();
     const { signal } = new AbortController();
     commands.send([new Uint8Array(1)], { type: 'session' }, new HandleCalls(), { signal }, () => {});
     expect(getEventListeners(signal, 'abort')).toHaveLength(1);
@@ -415,7 +415,7 @@ describe('a forwarded command', () => {
   });
 
   it('H6: still has an unknown outcome if the outcome request was abandoned', () => {
-    const { commands } = bench();
+    const { commands } = createHarness();
     const id = { session: sessionIdOf(SESSION), sequence: 1 };
     const options = { signal: AbortSignal.abort() };
     expect(() => commands.send([], { type: 'fill', id, opening: null }, null, options, () => {})).toThrow(
@@ -425,7 +425,7 @@ describe('a forwarded command', () => {
   });
 
   it('does not pile up while there is no leader', () => {
-    const { commands } = bench({ maxHandlePending: 20_000 });
+    const { commands } = createHarness({ maxHandlePending: 20_000 });
     const send = (options = {}): void =>
       void commands.send([new Uint8Array(1)], { type: 'session' }, new HandleCalls(), options, () => {});
     send();
@@ -440,10 +440,11 @@ describe('a forwarded command', () => {
 });
 
 describe('a refusal for lack of capacity', () => {
-  const isShort = ({ waiting }: ReturnType<typeof bench>): boolean => waiting.late(1) !== null;
+  const isShort = ({ waiting }: ReturnType<typeof createHarness>): boolean =>
+    waiting.timeoutError(1) !== null;
 
   function refused() {
-    const world = bench();
+    const world = createHarness();
     world.send(1);
     world.arrive(0);
     world.answer();
@@ -454,7 +455,7 @@ describe('a refusal for lack of capacity', () => {
   it('stops counting as overload once there is no leader', () => {
     const world = refused();
     world.follower.consensus.leader = null as never;
-    world.forwarding.turn();
+    world.forwarding.endTurn();
     expect(isShort(world)).toBe(false);
   });
 
@@ -465,9 +466,9 @@ describe('a refusal for lack of capacity', () => {
       world.send(value);
       if (value < 4) continue;
       world.arrive();
-      world.proposals.turn(false);
+      world.proposals.endTurn(false);
       world.answer();
-      world.forwarding.turn();
+      world.forwarding.endTurn();
     }
     expect(isShort(world)).toBe(false);
   });
@@ -486,13 +487,13 @@ describe('the hook before the append', () => {
   };
 
   it('can replace a command, and a rejected one only consumes its number', () => {
-    const { own, proposals, log } = bench({}, looks({ nines: true }));
+    const { own, proposals, log } = createHarness({}, looks({ nines: true }));
     const ends: unknown[] = [];
     const calls = new HandleCalls();
     for (const value of [1, 7, 9, 3]) {
       own.send([new Uint8Array([value])], { type: 'session' }, calls, {}, (error) => ends.push(error));
     }
-    proposals.turn(false);
+    proposals.endTurn(false);
     expect(log).toEqual([1, 8, 0, 3]);
     expect(ends).toEqual([refusal]);
     expect(own.size).toBe(4);
@@ -500,17 +501,17 @@ describe('the hook before the append', () => {
 
   it('refuses a forward and all later ones until it is accepted, if the follower ignores the reason as 0.5.0 does', () => {
     const refuses = { nines: true };
-    const { replies, send, arrive, proposals, goOn, log } = bench({}, looks(refuses));
+    const { replies, send, arrive, proposals, proceed, log } = createHarness({}, looks(refuses));
     for (const value of [1, 9, 3]) {
       send(value);
       arrive();
     }
-    proposals.turn(false);
+    proposals.endTurn(false);
     expect(log).toEqual([1]);
     for (const reply of replies) Object.assign(reply, { rejected: undefined });
     refuses.nines = false;
     send(4);
-    goOn(3);
+    proceed(3);
     expect(log).toEqual([1, 9, 3, 4]);
   });
 });
@@ -524,7 +525,7 @@ describe('a forwarded command that the leader cannot decode', () => {
   function strictLeader() {
     const errors: (SmaltiError | null)[] = [];
     const settle: Settle = (error) => void errors.push(error);
-    return { ...bench({}, rejectUndecodable({ commands: { decode } as never })), errors, settle };
+    return { ...createHarness({}, rejectUndecodable({ commands: { decode } as never })), errors, settle };
   }
 
   it.each([
@@ -542,9 +543,9 @@ describe('a forwarded command that the leader cannot decode', () => {
         settle,
       );
     for (let round = 0; round < 3; round++) {
-      forwarding.turn();
+      forwarding.endTurn();
       arrive();
-      proposals.turn(false);
+      proposals.endTurn(false);
       answer();
     }
     expect(log).toEqual(expected);
@@ -557,18 +558,18 @@ describe('a forwarded command that the leader cannot decode', () => {
   });
 
   it('has an unknown outcome if an earlier leader may have a copy', () => {
-    const { send, forwards, forwarding, goOn, errors, settle } = strictLeader();
+    const { send, forwards, forwarding, proceed, errors, settle } = strictLeader();
     send(BAD, false, settle);
     forwards.length = 0;
     forwarding.leaderLost();
-    goOn(2);
+    proceed(2);
     expect(errors).toMatchObject([
       { code: 'UNKNOWN_OUTCOME', outcome: 'unknown', details: { id: { sequence: 1 } } },
     ]);
   });
 
   it('is not blamed on a neighbour after its caller has given up', () => {
-    const { commands, forwarding, goOn, log } = strictLeader();
+    const { commands, forwarding, proceed, log } = strictLeader();
     const [calls, caller] = [new HandleCalls(), new AbortController()];
     commands.send(
       [Uint8Array.of(1), Uint8Array.of(BAD)],
@@ -578,47 +579,47 @@ describe('a forwarded command that the leader cannot decode', () => {
       () => {},
     );
     commands.send([Uint8Array.of(2)], { type: 'session' }, calls, {}, () => {});
-    forwarding.turn();
+    forwarding.endTurn();
     caller.abort();
-    goOn(2);
+    proceed(2);
     expect(log).toEqual([FILL, 2]);
   });
 
   it('is not overtaken, even if a later batch was refused first and the replies were delayed', () => {
-    const { send, arrive, proposals, lane, goOn, log } = strictLeader();
+    const { send, arrive, proposals, lane, proceed, log } = strictLeader();
     for (const value of [BAD, 2, 3, 4]) send(value, true);
     lane.full = true;
     arrive();
     arrive();
     arrive(0);
-    proposals.turn(false);
+    proposals.endTurn(false);
     lane.full = false;
-    proposals.turn(false);
-    goOn(3);
+    proposals.endTurn(false);
+    proceed(3);
     expect(log).toEqual([2, 3, 4]);
   });
 
   it('does not double a later batch that was refused before it', () => {
-    const { send, arrive, answer, forwarding, proposals, backlog, goOn, log } = strictLeader();
+    const { send, arrive, answer, forwarding, proposals, backlog, proceed, log } = strictLeader();
     for (const value of [1, BAD, 3]) send(value, true);
     arrive();
     arrive();
     arrive(0);
-    vi.spyOn(backlog, 'room', 'get').mockReturnValueOnce({ entries: 1, bytes: 1_000 });
-    proposals.turn(false);
+    vi.spyOn(backlog, 'capacity', 'get').mockReturnValueOnce({ entries: 1, bytes: 1_000 });
+    proposals.endTurn(false);
     answer();
     forwarding.release();
-    forwarding.turn();
-    proposals.turn(false);
+    forwarding.endTurn();
+    proposals.endTurn(false);
     arrive();
-    goOn(4);
+    proceed(4);
     expect(log).toEqual([1, 3]);
   });
 
   it.each([false, true])(
     'is not overtaken if the leader installs a checkpoint (reply delayed: %s)',
     (full) => {
-      const { send, arrive, proposals, lane, goOn, log } = strictLeader();
+      const { send, arrive, proposals, lane, proceed, log } = strictLeader();
       for (const value of [1, BAD, 3]) send(value, true);
       lane.full = full;
       arrive();
@@ -626,7 +627,7 @@ describe('a forwarded command that the leader cannot decode', () => {
       proposals.leaderLost();
       lane.full = false;
       arrive();
-      goOn(6);
+      proceed(6);
       expect(log).toEqual([1, 3]);
     },
   );
@@ -636,7 +637,7 @@ describe('a forwarded command that the leader cannot decode', () => {
     send(BAD);
     arrive();
     proposals.forget(FOLLOWER);
-    proposals.turn(false);
+    proposals.endTurn(false);
     expect(log).toEqual([]);
   });
 });

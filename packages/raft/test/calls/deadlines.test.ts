@@ -27,7 +27,7 @@ it('deadlines have a timer only while there are any', () => {
     ['soon', 100],
     ['answered', 150],
   ] as const)
-    open.set(name, { name, deadline: deadlines.in(delayMs) });
+    open.set(name, { name, deadline: deadlines.deadlineAfter(delayMs) });
   open.delete('answered');
   const fired: number[] = [];
   while (timer !== null && fired.length < 5) {

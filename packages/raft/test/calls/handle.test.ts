@@ -3,9 +3,9 @@ import { expect, it } from 'vitest';
 import { Handle } from '../../src/calls/handle.ts';
 
 /** Returns a handle on a fake group. The group counts linearizable reads and confirms them immediately. */
-function handleOf() {
+function createHandle() {
   const strong: unknown[] = [];
-  const health = { takesCalls: true, refusal: () => new SmaltiError('MACHINE_FAILED', 'it fails') };
+  const health = { acceptsCalls: true, refusal: () => new SmaltiError('MACHINE_FAILED', 'it fails') };
   /** Work scheduled for later event loop turns. */
   const later: (() => void)[] = [];
   const port = {
@@ -18,7 +18,7 @@ function handleOf() {
         answer();
       },
     },
-    ended: { now: 0, reads: { ended: () => {} } },
+    callMetrics: { now: 0, reads: { recordCall: () => {} } },
     applied: () => cursor(1, 1),
     ageMs: () => 5,
   };
@@ -26,7 +26,7 @@ function handleOf() {
 }
 
 it('a query is strong by default', async () => {
-  const { handle, strong } = handleOf();
+  const { handle, strong } = createHandle();
   await handle.query();
   expect(strong).toHaveLength(1);
   await handle.query(undefined, 'weak');
@@ -37,7 +37,7 @@ it('a query is strong by default', async () => {
 it.each([[null], ['eventual'], [{ timeoutMs: 5 }], [7]])(
   'a query with consistency %j fails with the valid values',
   async (given) => {
-    const { handle } = handleOf();
+    const { handle } = createHandle();
     await expect(handle.query(undefined, given as never)).rejects.toMatchObject({
       code: 'BAD_OPTION',
       message: expect.stringContaining('strong, weak or { maxAgeMs }'),
@@ -46,20 +46,20 @@ it.each([[null], ['eventual'], [{ timeoutMs: 5 }], [7]])(
 );
 
 it('a strong query fails if the node stops answering before it is confirmed', () => {
-  const { handle, port, health } = handleOf();
+  const { handle, port, health } = createHandle();
   const ends: unknown[] = [];
   let answer = (): void => {};
   port.reads.open = (_calls, _options, confirmed) => {
     answer = confirmed;
   };
   handle.ask(undefined, (error) => ends.push(error));
-  health.takesCalls = false;
+  health.acceptsCalls = false;
   answer();
   expect(ends).toMatchObject([{ code: 'MACHINE_FAILED' }]);
 });
 
 it('an error from a callback is rethrown in a separate turn', () => {
-  const { handle, later } = handleOf();
+  const { handle, later } = createHandle();
   const thrown = new Error('not my day');
   handle.ask(undefined, () => {
     throw thrown;

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { ParkedSessions } from '../../src/calls/parked-sessions.ts';
 import { PLAIN_ROUND } from '../../src/calls/prepared-round.ts';
 
-const ROOM = { entries: 100, bytes: 1e6 };
+const CAPACITY = { entries: 100, bytes: 1e6 };
 
 function envelope(session: number, sequence: number, part = 0, of = 1): Uint8Array {
   const place = {
@@ -22,14 +22,14 @@ function withSlowCommand() {
     () => 0,
     (payload) => payload === slow,
   );
-  expect(parked.draftOf(slow, PLAIN_ROUND)?.kind).toBe(EntryKind.empty);
+  expect(parked.draftOrPark(slow, PLAIN_ROUND)?.kind).toBe(EntryKind.empty);
   parked.endProposal(true);
   return parked;
 }
 
-function drained(parked: ParkedSessions, room = ROOM, isAppended = true) {
+function drained(parked: ParkedSessions, capacity = CAPACITY, isAppended = true) {
   const drafts: EntryDraft[] = [];
-  parked.drain(drafts, PLAIN_ROUND, room);
+  parked.drain(drafts, PLAIN_ROUND, capacity);
   parked.endProposal(isAppended);
   return drafts.map(({ payload }) => payload);
 }
@@ -37,7 +37,7 @@ function drained(parked: ParkedSessions, room = ROOM, isAppended = true) {
 it('parks only the session of a slow command, and releases it in order', () => {
   const parked = withSlowCommand();
   const kinds = [envelope(1, 2), envelope(2, 1), envelope(1, 3)].map(
-    (each) => parked.draftOf(each, PLAIN_ROUND)?.kind,
+    (each) => parked.draftOrPark(each, PLAIN_ROUND)?.kind,
   );
   expect(kinds).toEqual([EntryKind.empty, EntryKind.command, EntryKind.empty]);
   expect(drained(parked)).toEqual([]);
@@ -48,13 +48,13 @@ it('parks only the session of a slow command, and releases it in order', () => {
 
 it('forgets what a refused proposal has parked, and keeps what it has drained', () => {
   const parked = withSlowCommand();
-  parked.draftOf(envelope(1, 2), PLAIN_ROUND);
+  parked.draftOrPark(envelope(1, 2), PLAIN_ROUND);
   parked.endProposal(true);
   // The sender takes this one back, and may report that it was not applied.
-  parked.draftOf(envelope(1, 3), PLAIN_ROUND);
+  parked.draftOrPark(envelope(1, 3), PLAIN_ROUND);
   parked.endProposal(false);
   parked.removeSlow();
-  expect(drained(parked, ROOM, false)).toEqual([envelope(1, 2)]);
+  expect(drained(parked, CAPACITY, false)).toEqual([envelope(1, 2)]);
   expect(drained(parked)).toEqual([envelope(1, 2)]);
   expect(parked.isEmpty).toBe(true);
 });
@@ -62,8 +62,8 @@ it('forgets what a refused proposal has parked, and keeps what it has drained', 
 it('never ends a proposal within an atomic run', () => {
   const parked = withSlowCommand();
   const run = [0, 1, 2].map((part) => envelope(1, 2, part, 3));
-  for (const each of [...run, envelope(1, 3)]) parked.draftOf(each, PLAIN_ROUND);
+  for (const each of [...run, envelope(1, 3)]) parked.draftOrPark(each, PLAIN_ROUND);
   parked.endProposal(true);
   parked.removeSlow();
-  expect(drained(parked, { ...ROOM, entries: 1 })).toEqual(run);
+  expect(drained(parked, { ...CAPACITY, entries: 1 })).toEqual(run);
 });

@@ -1,7 +1,7 @@
 import { type Index, SmaltiError, type Term } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
-import { limitsOf } from '../../src/api/defaults.ts';
+import { resolveLimits } from '../../src/api/defaults.ts';
 import { Admission } from '../../src/calls/admission.ts';
 import { HandleCalls } from '../../src/calls/handle-calls.ts';
 import { Reads } from '../../src/calls/reads.ts';
@@ -10,34 +10,34 @@ import { Reads } from '../../src/calls/reads.ts';
 function oneHandle() {
   const { clock } = new Simulation().node('n').ports;
   const asked: number[] = [];
-  const admission = new Admission(clock, limitsOf(), {
+  const admission = new Admission(clock, resolveLimits(), {
     isFull: false,
     refusal: () => null,
-    late: () => null,
+    timeoutError: () => null,
   });
   const applied = () => ({ index: 0 as Index, term: 0 as Term });
   const context = { platform: { clock } as never, applied, offlineReason: () => null, wake: () => {} };
   const reads = new Reads(context, admission, (id) => asked.push(id));
   const calls = new HandleCalls();
-  const told: string[] = [];
+  const results: string[] = [];
   const open = (name: string, signal?: AbortSignal): void =>
     reads.open(
       calls,
       signal === undefined ? {} : { signal },
-      () => told.push(name),
-      ({ code }) => told.push(`${name} ${code}`),
+      () => results.push(name),
+      ({ code }) => results.push(`${name} ${code}`),
     );
-  return { asked, reads, calls, told, open };
+  return { asked, reads, calls, results, open };
 }
 
 describe('strong reads of one handle', () => {
   it('name what they were waiting for when they time out', async () => {
     const sim = new Simulation();
     const { clock } = sim.node('n').ports;
-    const admission = new Admission(clock, limitsOf(), {
+    const admission = new Admission(clock, resolveLimits(), {
       isFull: false,
       refusal: () => null,
-      late: () => null,
+      timeoutError: () => null,
     });
     const applied = () => ({ index: 0 as Index, term: 0 as Term });
     const context = { platform: { clock } as never, applied, offlineReason: () => null, wake: () => {} };
@@ -65,7 +65,7 @@ describe('strong reads of one handle', () => {
   });
 
   it('are not blocked by an earlier read that was abandoned', () => {
-    const { asked, reads, told, open } = oneHandle();
+    const { asked, reads, results, open } = oneHandle();
     const stop = new AbortController();
     open('first', stop.signal);
     reads.flush();
@@ -73,30 +73,30 @@ describe('strong reads of one handle', () => {
     reads.flush();
     expect(asked).toEqual([1, 2]);
     reads.ready(2, 0 as Index);
-    expect(told).toEqual([]);
+    expect(results).toEqual([]);
     stop.abort();
-    expect(told).toEqual(['first ABORTED', 'second']);
+    expect(results).toEqual(['first ABORTED', 'second']);
   });
 
   it('end once each, even though ending one lets the next be answered', () => {
-    const { reads, calls, told, open } = oneHandle();
+    const { reads, calls, results, open } = oneHandle();
     for (const name of ['first', 'second']) {
       open(name);
       reads.flush();
     }
     reads.ready(2, 0 as Index);
     reads.failAll(() => new SmaltiError('GROUP_CLOSED', 'over'));
-    expect(told).toEqual(['first GROUP_CLOSED', 'second']);
-    expect([reads.size, calls.share.calls]).toEqual([0, 0]);
+    expect(results).toEqual(['first GROUP_CLOSED', 'second']);
+    expect([reads.size, calls.pending.calls]).toEqual([0, 0]);
   });
 
   it('are answered once their index is applied, even if others in their batch were abandoned', () => {
     const { clock } = new Simulation().node('n').ports;
-    const limits = limitsOf({ maxHandlePending: 10_000, maxPending: 10_000 });
+    const limits = resolveLimits({ maxHandlePending: 10_000, maxPending: 10_000 });
     const admission = new Admission(clock, limits, {
       isFull: false,
       refusal: () => null,
-      late: () => null,
+      timeoutError: () => null,
     });
     const at = { index: 0 as Index, term: 0 as Term };
     const context = {

@@ -1,14 +1,14 @@
 import { cursor, MAX_RUN_PARTS, RejectCommand } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
-import { endOf } from '../../src/calls/command-results.ts';
-import { outcomeOf, Request, sizeOf } from '../../src/calls/request.ts';
+import { toRequestEnd } from '../../src/calls/command-results.ts';
+import { checkAndCountBytes, outcomeOf, Request } from '../../src/calls/request.ts';
 
 const request = new Request(1, { type: 'session' }, [], null, 0, () => {});
 
 describe('H6: the outcome for a caller that gives up', () => {
   it.each([
     ['not-applied', {}],
-    ['unknown', { copies: true }],
+    ['unknown', { mayHaveCopyInFlight: true }],
     ['unknown', { state: 'sent' }],
     ['unknown', { state: 'placed' }],
   ] as const)('is %s for a new request with %j', (outcome, changes: Partial<Request>) => {
@@ -18,9 +18,9 @@ describe('H6: the outcome for a caller that gives up', () => {
 
 it.each([
   ['not-applied', {}],
-  ['unknown', { copies: true }],
+  ['unknown', { mayHaveCopyInFlight: true }],
 ] as const)('H6: an out-of-order command is %s for a new request with %j', (outcome, changes) => {
-  const { error } = endOf({ ...request, ...changes }, { type: 'out-of-order', next: 3 });
+  const { error } = toRequestEnd({ ...request, ...changes }, { type: 'out-of-order', next: 3 });
   expect(error).toMatchObject({ code: 'OUT_OF_ORDER', outcome });
 });
 
@@ -28,7 +28,11 @@ describe('a run whose commands have results', () => {
   const refusal = new RejectCommand('too-much');
 
   it('resolves with all results and their indices', () => {
-    const { error, settlement } = endOf(request, { type: 'applied', at: cursor(2, 9), results: [1, 2, 3] });
+    const { error, settlement } = toRequestEnd(request, {
+      type: 'applied',
+      at: cursor(2, 9),
+      results: [1, 2, 3],
+    });
     expect([error, settlement]).toEqual([null, { results: [1, 2, 3], first: 7, last: 9, term: 2 }]);
   });
 
@@ -36,7 +40,7 @@ describe('a run whose commands have results', () => {
     ['unknown', [1, refusal, 3], [1]],
     ['not-applied', [refusal, refusal], [0, 1]],
   ])('is %s if some were refused, and names them', (outcome, results, refused) => {
-    const { error, settlement } = endOf(request, { type: 'applied', at: cursor(2, 9), results });
+    const { error, settlement } = toRequestEnd(request, { type: 'applied', at: cursor(2, 9), results });
     expect(error).toMatchObject({ code: 'REJECTED', outcome, details: { refused, of: results.length } });
     expect(settlement).toBeNull();
   });
@@ -56,7 +60,7 @@ it.each([
   ],
 ])('commands that are %s are refused', (_, commands, why) => {
   const limits = { maxCommandBytes: 100, carriedBytes: 200 };
-  expect(() => sizeOf(commands, { type: 'feed' }, limits)).toThrow(
+  expect(() => checkAndCountBytes(commands, { type: 'feed' }, limits)).toThrow(
     expect.objectContaining({
       code: 'COMMAND_TOO_LARGE',
       outcome: 'not-applied',

@@ -1,8 +1,8 @@
 import { cursor, type Index, type SessionPoll, SmaltiError } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
-import { entriesOf } from './support/engine-session.ts';
+import { createEntries } from './support/engine-session.ts';
 import { report } from './support/report.ts';
-import { type Script, Scripted, type Session, type SessionCx } from './support/strategy.ts';
+import { type Script, ScriptedStrategy, type Session, type SessionCx } from './support/strategy.ts';
 import { peer, World } from './support/world.ts';
 
 const failing = (why = 'no peer has it'): Partial<Session> => ({
@@ -12,15 +12,15 @@ const failing = (why = 'no peer has it'): Partial<Session> => ({
 describe('a session', () => {
   it('is created by the preferred strategy during a turn, with the leader’s entries', async () => {
     const seen: unknown[] = [];
-    const first = new Scripted('first', {
+    const first = new ScriptedStrategy('first', {
       createSession: (cx, position, commit, entries) =>
         seen.push(position, commit, entries.length, cx.leader(), cx.position, cx.ceiling, cx.verified),
     });
-    const second = new Scripted('second');
+    const second = new ScriptedStrategy('second');
     const world = new World([first, second]);
     const engineSession = world.open([1, 1, 1, 2, 2, 2], 4);
     expect(first.contexts).toHaveLength(0);
-    world.host.openSession(engineSession, 6 as Index, entriesOf(5, [2, 2]));
+    world.host.openSession(engineSession, 6 as Index, createEntries(5, [2, 2]));
     await world.run();
     expect(seen).toEqual([cursor(2, 4), 6, 2, 'n2', cursor(2, 4), 6, cursor(1, 2)]);
     expect(second.contexts).toHaveLength(0);
@@ -32,7 +32,7 @@ describe('a session', () => {
   });
 
   it('still knows its leader after the leader is gone', async () => {
-    const sync = new Scripted('replay');
+    const sync = new ScriptedStrategy('replay');
     const world = new World([sync]);
     world.open();
     world.leader = null;
@@ -43,7 +43,7 @@ describe('a session', () => {
   });
 
   it('is not created before a leader is known', async () => {
-    const sync = new Scripted('replay', { createSession: (cx) => cx.leader() });
+    const sync = new ScriptedStrategy('replay', { createSession: (cx) => cx.leader() });
     const world = new World([sync]);
     world.leader = null;
     world.open();
@@ -54,21 +54,21 @@ describe('a session', () => {
     world.host.sessionMoved();
     world.turn();
     expect(sync.cx.leader()).toBe('n3');
-    expect(world.texts('warn')).toEqual([]);
+    expect(world.logTexts('warn')).toEqual([]);
   });
 
   it('catches up, is done where the log durably ends, and is closed', async () => {
     let done = false;
-    const sync: Scripted = new Scripted('replay', {
+    const sync: ScriptedStrategy = new ScriptedStrategy('replay', {
       session: { poll: (cx) => (done ? { done: cx.verified } : 'pending') },
     });
     const world = new World([sync]);
     const engineSession = world.open();
     await world.run();
-    sync.cx.append(entriesOf(3, [1, 2, 2, 2]), () => {
+    sync.cx.append(createEntries(3, [1, 2, 2, 2]), () => {
       done = true;
     });
-    engineSession.written();
+    engineSession.completeWrite();
     await world.run();
     expect(sync.calls.at(-1)).toBe('session 1 close');
     expect(sync.count('session 1 close')).toBe(1);
@@ -77,12 +77,12 @@ describe('a session', () => {
       failure: null,
       totals: { done: 1, entries: 4 },
     });
-    expect(world.texts('warn')).toEqual([]);
+    expect(world.logTexts('warn')).toEqual([]);
   });
 
   it('is polled when its position or ceiling rises, and is notified of the leader’s entries', async () => {
     const reported: unknown[] = [];
-    const sync = new Scripted('replay', {
+    const sync = new ScriptedStrategy('replay', {
       session: { buffer: (position, count, bytes) => reported.push(position, count, bytes) },
     });
     const world = new World([sync]);
@@ -99,7 +99,7 @@ describe('a session', () => {
   });
 
   it.each(['elected', 'replication', 'disk-full'] as const)('is closed when it ends: %s', async (why) => {
-    const sync = new Scripted('replay');
+    const sync = new ScriptedStrategy('replay');
     const world = new World([sync]);
     const engineSession = world.open();
     await world.run();
@@ -114,7 +114,7 @@ describe('a session', () => {
   });
 
   it('is replaced by one of a newer epoch', async () => {
-    const sync = new Scripted('replay');
+    const sync = new ScriptedStrategy('replay');
     const world = new World([sync]);
     world.open();
     await world.run();
@@ -162,8 +162,8 @@ describe('a session that fails', () => {
     'the callback of append',
     'the callback of read',
   ])('by a throw in %s gives way to the next strategy at once', async (method) => {
-    const bad = new Scripted('bad', throwing(method));
-    const good = new Scripted('good');
+    const bad = new ScriptedStrategy('bad', throwing(method));
+    const good = new ScriptedStrategy('good');
     const world = new World([bad, good]);
     world.bond('n2', [{ strategy: 'bad', min: 1, max: 1 }]);
     world.open();
@@ -176,7 +176,7 @@ describe('a session that fails', () => {
     await world.run();
     expect(good.contexts).toHaveLength(1);
     expect(bad.count('session 1 close')).toBe(method === 'createSession' ? 0 : 1);
-    expect(world.texts('warn').filter((text) => text.includes('next strategy'))).toEqual([
+    expect(world.logTexts('warn').filter((text) => text.includes('next strategy'))).toEqual([
       `bad: ${method} threw: planted: trying the next strategy`,
     ]);
     expect(world.host.status()).toMatchObject({ session: { strategy: 'good' }, totals: { failed: 1 } });
@@ -196,7 +196,7 @@ describe('a session that fails', () => {
     ['a false done', { poll: () => ({ done: cursor(2, 6) }) }, 'it reported done at 6 (term 2)'],
     ['a premature done', { poll: (cx: SessionCx) => ({ done: cx.verified }) }, '6 has to be reached'],
   ])('by %s names the strategy and the reason', async (_, session, why) => {
-    const bad = new Scripted('bad', { session });
+    const bad = new ScriptedStrategy('bad', { session });
     const world = new World([bad]);
     world.open();
     await world.run();
@@ -212,7 +212,7 @@ describe('a session that fails', () => {
     ['no session', () => ({})],
     ['a promise', () => Promise.reject(new Error('lost'))],
   ])('because createSession returned %s is named', async (_, made) => {
-    const bad = new Scripted('bad');
+    const bad = new ScriptedStrategy('bad');
     bad.createSession = made as never;
     const world = new World([bad]);
     world.open();
@@ -221,7 +221,7 @@ describe('a session that fails', () => {
   });
 
   it('by throwing in close is logged by name, and still closed', async () => {
-    const bad = new Scripted('bad', {
+    const bad = new ScriptedStrategy('bad', {
       session: {
         close: () => {
           throw new Error('planted');
@@ -232,7 +232,7 @@ describe('a session that fails', () => {
     const engineSession = world.open();
     await world.run();
     world.host.sessionOver(engineSession.epoch, 'elected');
-    expect(world.texts('warn')).toEqual(['bad: close of a session that has ended threw: planted']);
+    expect(world.logTexts('warn')).toEqual(['bad: close of a session that has ended threw: planted']);
     await world.run(60_000);
     expect(bad.count('session 1 close')).toBe(1);
   });
@@ -240,7 +240,7 @@ describe('a session that fails', () => {
 
 describe('a session without progress', () => {
   it('is ended when the deadline has passed', async () => {
-    const sync = new Scripted('replay');
+    const sync = new ScriptedStrategy('replay');
     const world = new World([sync], { stallMs: 500 });
     world.open();
     await world.run(499);
@@ -251,7 +251,7 @@ describe('a session without progress', () => {
   });
 
   it('has 30 seconds by default', async () => {
-    const world = new World([new Scripted('replay')]);
+    const world = new World([new ScriptedStrategy('replay')]);
     world.open();
     await world.run(29_999);
     expect(world.host.status().session).not.toBeNull();
@@ -260,31 +260,31 @@ describe('a session without progress', () => {
   });
 
   it('is not ended while bytes or entries grow', async () => {
-    const sync = new Scripted('replay');
+    const sync = new ScriptedStrategy('replay');
     const world = new World([sync], { stallMs: 500 });
     const engineSession = world.open();
     await world.run(400);
     sync.cx.report(report(10));
     await world.run(400);
-    sync.cx.append(entriesOf(3, [1]), () => {});
+    sync.cx.append(createEntries(3, [1]), () => {});
     await world.run(400);
     expect(world.host.status().session).not.toBeNull();
     // Neither a repeated report nor existing data counts as progress.
     sync.cx.report(report(10));
-    sync.cx.append(entriesOf(3, [1]), () => {});
-    sync.cx.append(entriesOf(5, [1]), () => {});
-    engineSession.written();
+    sync.cx.append(createEntries(3, [1]), () => {});
+    sync.cx.append(createEntries(5, [1]), () => {});
+    engineSession.completeWrite();
     await world.run(100);
     expect(world.host.status().session).toBeNull();
   });
 
   it('cannot run forever on its own progress reports', async () => {
-    const sync = new Scripted('replay');
+    const sync = new ScriptedStrategy('replay');
     const world = new World([sync], { stallMs: 500 });
     const engineSession = world.open();
     await world.run(400);
-    sync.cx.append(entriesOf(3, [1]), () => {});
-    engineSession.written();
+    sync.cx.append(createEntries(3, [1]), () => {});
+    engineSession.completeWrite();
     for (let i = 1; i < 25; i++) {
       sync.cx.report(report(i));
       await world.run(400);
@@ -296,7 +296,7 @@ describe('a session without progress', () => {
   });
 
   it('is ended even if it always wants to be polled again', async () => {
-    const sync = new Scripted('busy', { session: { poll: () => 'again' } });
+    const sync = new ScriptedStrategy('busy', { session: { poll: () => 'again' } });
     const world = new World([sync], {
       stallMs: 500,
       tune: (port) => {
@@ -314,8 +314,8 @@ describe('a session without progress', () => {
 
 describe('when every strategy has failed', () => {
   it('each is tried once, in order, and then all again after a pause that doubles to 30 seconds', async () => {
-    const first = new Scripted('first', { session: failing('first reason') });
-    const second = new Scripted('second', { session: failing('second reason') });
+    const first = new ScriptedStrategy('first', { session: failing('first reason') });
+    const second = new ScriptedStrategy('second', { session: failing('second reason') });
     const world = new World([first, second]);
     world.open();
     await world.run();
@@ -326,7 +326,7 @@ describe('when every strategy has failed', () => {
       failure: { code: 'CANNOT_SYNC', message: 'second: second reason', strategy: 'second' },
       totals: { sessions: 2, failed: 2 },
     });
-    expect(world.texts('warn').at(-1)).toContain('this node cannot catch up: second: second reason');
+    expect(world.logTexts('warn').at(-1)).toContain('this node cannot catch up: second: second reason');
     const at: number[] = [];
     let known = 1;
     while (world.sim.now < 200_000) {
@@ -343,9 +343,9 @@ describe('when every strategy has failed', () => {
 
   it('the backoff resets after verified progress', async () => {
     let append = false;
-    const sync: Scripted = new Scripted('replay', {
+    const sync: ScriptedStrategy = new ScriptedStrategy('replay', {
       createSession: (cx) => {
-        if (append) cx.append(entriesOf(3, [1]), () => {});
+        if (append) cx.append(createEntries(3, [1]), () => {});
       },
       session: failing(),
     });
@@ -363,7 +363,7 @@ describe('when every strategy has failed', () => {
   it('the backoff resets after a successful session, even if it had nothing to fetch', async () => {
     const failed: SessionPoll = { failed: new SmaltiError('CANNOT_SYNC', 'nobody answers') };
     let answer: SessionPoll = failed;
-    const sync = new Scripted('replay', { session: { poll: () => answer } });
+    const sync = new ScriptedStrategy('replay', { session: { poll: () => answer } });
     const world = new World([sync]);
     world.open([1, 1]);
     await world.run(3_000);
@@ -377,7 +377,7 @@ describe('when every strategy has failed', () => {
   });
 
   it('nothing is retried after the session has ended', async () => {
-    const sync = new Scripted('replay', { session: failing() });
+    const sync = new ScriptedStrategy('replay', { session: failing() });
     const world = new World([sync]);
     const engineSession = world.open();
     await world.run();
@@ -389,13 +389,13 @@ describe('when every strategy has failed', () => {
 
   it('the leader’s entries are passed on only while they still follow the position', async () => {
     const shown: number[] = [];
-    const sync = new Scripted('replay', {
+    const sync = new ScriptedStrategy('replay', {
       createSession: (_cx, _position, _commit, entries) => shown.push(entries.length),
       session: failing(),
     });
     const world = new World([sync]);
     const engineSession = world.open([1, 1, 1, 2, 2, 2], 4);
-    world.host.openSession(engineSession, 6 as Index, entriesOf(5, [2]));
+    world.host.openSession(engineSession, 6 as Index, createEntries(5, [2]));
     await world.run();
     engineSession.position = cursor(2, 6);
     await world.run(100);

@@ -1,8 +1,8 @@
 import { type Index, SmaltiError, textCodec } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
-import { entriesOf } from './support/engine-session.ts';
+import { createEntries } from './support/engine-session.ts';
 import { report } from './support/report.ts';
-import { Scripted } from './support/strategy.ts';
+import { ScriptedStrategy } from './support/strategy.ts';
 import { peer, World } from './support/world.ts';
 
 const offer = (strategy: string, signature = `test/${strategy}/1`) => ({
@@ -16,7 +16,7 @@ const releasedOffer = (strategy: string) => ({ strategy, min: 1, max: 1 });
 
 /** A node that prefers the sync strategy `added`, in a group whose id is derived from the strategy `base`. */
 function setup() {
-  const [added, base] = [new Scripted('added'), new Scripted('base')];
+  const [added, base] = [new ScriptedStrategy('added'), new ScriptedStrategy('base')];
   return { added, base, world: new World([added, base], { namedBy: [base.signature] }) };
 }
 
@@ -42,7 +42,7 @@ describe('a strategy that not every node has', () => {
     await world.run();
     expect([added.contexts.length, base.contexts.length]).toEqual([0, 1]);
     expect(added.providerCx?.sendTo(peer('n2'), 'hello')).toBe(false);
-    expect(world.texts('warn')).toEqual([]);
+    expect(world.logTexts('warn')).toEqual([]);
   });
 
   it('is not tried before the offers have arrived', async () => {
@@ -72,14 +72,14 @@ describe('a strategy that not every node has', () => {
       world.host.received(peer(sender), { strategy: 'added', version: 1, bytes: textCodec.encode('1:hi') });
     await world.run();
     expect(added.count('provider receive')).toBe(1);
-    expect(world.texts('warn')).toEqual([expect.stringMatching(/from n2: .*signature differs/)]);
+    expect(world.logTexts('warn')).toEqual([expect.stringMatching(/from n2: .*signature differs/)]);
   });
 });
 
 describe('a session of a strategy that the leader does not serve', () => {
   /** Opens a session of `added`, which only the follower n3 serves. The election timeout is 100 ms. */
-  async function opened(base = new Scripted('base')) {
-    const added = new Scripted('added');
+  async function opened(base = new ScriptedStrategy('base')) {
+    const added = new ScriptedStrategy('added');
     const world = new World([added, base], { namedBy: [base.signature] });
     world.bond('n2', [offer('base')]);
     world.bond('n3', [offer('added'), offer('base')]);
@@ -96,7 +96,7 @@ describe('a session of a strategy that the leader does not serve', () => {
   it('falls back to a strategy of the leader after two election timeouts without progress', async () => {
     const { world, strategyAfter } = await opened();
     expect([await strategyAfter(199), await strategyAfter(1)]).toEqual(['added', 'base']);
-    expect(world.texts('warn')).toEqual([
+    expect(world.logTexts('warn')).toEqual([
       'added: no progress for 200 ms, and the leader does not serve this strategy: trying the next strategy',
     ]);
   });
@@ -106,7 +106,7 @@ describe('a session of a strategy that the leader does not serve', () => {
     await strategyAfter(150);
     added.cx.report(report(10));
     await strategyAfter(150);
-    added.cx.append(entriesOf(3, [1]), () => {});
+    added.cx.append(createEntries(3, [1]), () => {});
     expect([await strategyAfter(199), await strategyAfter(1)]).toEqual(['added', 'base']);
   });
 
@@ -126,7 +126,7 @@ describe('a session of a strategy that the leader does not serve', () => {
 
   it('gets twice the time after every strategy has failed', async () => {
     const poll = () => ({ failed: new SmaltiError('CANNOT_SYNC', 'no peer has it') });
-    const { strategyAfter } = await opened(new Scripted('base', { session: { poll } }));
+    const { strategyAfter } = await opened(new ScriptedStrategy('base', { session: { poll } }));
     expect(await strategyAfter(299)).toBeUndefined();
     expect([await strategyAfter(400), await strategyAfter(1)]).toEqual(['added', undefined]);
   });
@@ -134,7 +134,9 @@ describe('a session of a strategy that the leader does not serve', () => {
 
 describe('log compaction', () => {
   const allowing = (name: string, installs: boolean) =>
-    Object.assign(new Scripted(name, { provider: { safeToPrunePrefix: () => 2 as Index } }), { installs });
+    Object.assign(new ScriptedStrategy(name, { provider: { safeToPrunePrefix: () => 2 as Index } }), {
+      installs,
+    });
 
   it('waits for a member that cannot install a checkpoint, also while it is disconnected', () => {
     const world = new World([allowing('snapshot', true), allowing('replay', false)]);
@@ -142,7 +144,7 @@ describe('log compaction', () => {
     expect(world.host.safeToPrune()).toBe(0);
     world.unbond('n2');
     expect(world.host.safeToPrune()).toBe(0);
-    expect(world.texts('warn')[0]).toContain('not compacted, because n2 has no sync strategy');
+    expect(world.logTexts('warn')[0]).toContain('not compacted, because n2 has no sync strategy');
     world.bond('n2', [offer('snapshot')]);
     expect(world.host.safeToPrune()).toBe(2);
   });

@@ -8,12 +8,12 @@ import {
   textCodec,
 } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
-import { entriesOf } from './support/engine-session.ts';
-import { type ProviderCx, Scripted, type SessionCx } from './support/strategy.ts';
-import { codeOf, peer, textOf, World } from './support/world.ts';
+import { createEntries } from './support/engine-session.ts';
+import { type ProviderCx, ScriptedStrategy, type SessionCx } from './support/strategy.ts';
+import { catchErrorCode, catchErrorMessage, peer, World } from './support/world.ts';
 
 /** Each way to use the context of a sync provider or of a sync session. */
-const SHARED: Record<string, (cx: ProviderCx | SessionCx) => unknown> = {
+const SHARED_CONTEXT_USES: Record<string, (cx: ProviderCx | SessionCx) => unknown> = {
   machine: (cx) => cx.machine,
   log: (cx) => cx.log,
   committed: (cx) => cx.committed,
@@ -34,8 +34,8 @@ const SHARED: Record<string, (cx: ProviderCx | SessionCx) => unknown> = {
   start: (cx) => cx.start(async () => 1, 'tag'),
   wakeAfter: (cx) => cx.wakeAfter(1),
 };
-const OF_SESSION: Record<string, (cx: SessionCx) => unknown> = {
-  ...SHARED,
+const SESSION_CONTEXT_USES: Record<string, (cx: SessionCx) => unknown> = {
+  ...SHARED_CONTEXT_USES,
   arrivingAt: (cx) => cx.arrivingAt?.(peer('n2')),
   position: (cx) => cx.position,
   anchor: (cx) => cx.anchor,
@@ -43,7 +43,7 @@ const OF_SESSION: Record<string, (cx: SessionCx) => unknown> = {
   ceiling: (cx) => cx.ceiling,
   verified: (cx) => cx.verified,
   verify: (cx) => cx.verify(new Uint8Array(0)),
-  append: (cx) => cx.append(entriesOf(3, [1]), () => {}),
+  append: (cx) => cx.append(createEntries(3, [1]), () => {}),
   install: (cx) => cx.install({ at: { term: 1, index: 1 }, root: 'root' } as never, () => {}),
   setCommitted: (cx) => cx.setCommitted({ term: 1, index: 2 } as never),
   report: (cx) =>
@@ -57,14 +57,16 @@ const OF_SESSION: Record<string, (cx: SessionCx) => unknown> = {
       remainingMs: null,
     }),
 };
-const OF_PROVIDER: Record<string, (cx: ProviderCx) => unknown> = {
-  ...SHARED,
+const PROVIDER_CONTEXT_USES: Record<string, (cx: ProviderCx) => unknown> = {
+  ...SHARED_CONTEXT_USES,
   isLeader: (cx) => cx.isLeader(),
   feedCommand: (cx) => cx.feedCommand({ bytes: new Uint8Array(1) }),
 };
 
-async function setup(machine?: AnyStateMachine): Promise<{ world: World; sync: Scripted; cx: ProviderCx }> {
-  const sync = new Scripted('replay');
+async function setup(
+  machine?: AnyStateMachine,
+): Promise<{ world: World; sync: ScriptedStrategy; cx: ProviderCx }> {
+  const sync = new ScriptedStrategy('replay');
   const world = new World([sync], machine === undefined ? {} : { machine });
   world.open();
   await world.run();
@@ -86,48 +88,54 @@ describe('a context', () => {
     expect(cx.clock.now()).toBe(world.sim.now);
     expect(cx.random.next()).toBeLessThan(1);
     cx.logger.info('hello');
-    expect(world.lines.at(-1)).toEqual({ level: 'info', text: 'hello', fields: { strategy: 'replay' } });
+    expect(world.logLines.at(-1)).toEqual({ level: 'info', text: 'hello', fields: { strategy: 'replay' } });
   });
 
   it('logs a repeated warning once', async () => {
     const { world, cx } = await setup();
-    const before = world.lines.length;
+    const before = world.logLines.length;
     for (const first of [1, 2, 3]) cx.logger.warn('could not read', { first });
     cx.logger.warn('another problem');
-    expect(world.lines.slice(before)).toEqual([
+    expect(world.logLines.slice(before)).toEqual([
       { level: 'warn', text: 'could not read', fields: { strategy: 'replay', first: 1 } },
       { level: 'warn', text: 'another problem', fields: { strategy: 'replay' } },
     ]);
   });
 
-  it.each(Object.keys(OF_SESSION))('of a session refuses %s after its end, by name', async (name) => {
-    const { world, sync } = await setup();
-    const { cx } = sync;
-    const use = (): unknown => OF_SESSION[name]?.(cx);
-    expect(codeOf(use)).toBe('nothing');
-    world.host.sessionOver(1, 'elected');
-    expect(codeOf(use)).toBe('CONTEXT_REVOKED');
-    expect(textOf(use)).toMatch(new RegExp(`^replay: the session has ended, .*${name}`));
-    expect(world.host.status().totals.failed).toBe(0);
-    await world.run();
-  });
+  it.each(Object.keys(SESSION_CONTEXT_USES))(
+    'of a session refuses %s after its end, by name',
+    async (name) => {
+      const { world, sync } = await setup();
+      const { cx } = sync;
+      const use = (): unknown => SESSION_CONTEXT_USES[name]?.(cx);
+      expect(catchErrorCode(use)).toBe('nothing');
+      world.host.sessionOver(1, 'elected');
+      expect(catchErrorCode(use)).toBe('CONTEXT_REVOKED');
+      expect(catchErrorMessage(use)).toMatch(new RegExp(`^replay: the session has ended, .*${name}`));
+      expect(world.host.status().totals.failed).toBe(0);
+      await world.run();
+    },
+  );
 
-  it.each(Object.keys(OF_PROVIDER))('of a provider refuses %s after its end, by name', async (name) => {
-    const { world, cx } = await setup();
-    const use = (): unknown => OF_PROVIDER[name]?.(cx);
-    expect(codeOf(use)).toBe('nothing');
-    world.host.close();
-    expect(codeOf(use)).toBe('CONTEXT_REVOKED');
-    expect(textOf(use)).toMatch(new RegExp(`^replay: the provider has ended, .*${name}`));
-  });
+  it.each(Object.keys(PROVIDER_CONTEXT_USES))(
+    'of a provider refuses %s after its end, by name',
+    async (name) => {
+      const { world, cx } = await setup();
+      const use = (): unknown => PROVIDER_CONTEXT_USES[name]?.(cx);
+      expect(catchErrorCode(use)).toBe('nothing');
+      world.host.close();
+      expect(catchErrorCode(use)).toBe('CONTEXT_REVOKED');
+      expect(catchErrorMessage(use)).toMatch(new RegExp(`^replay: the provider has ended, .*${name}`));
+    },
+  );
 
   it('is revoked during the call that ends the session, and close is called afterwards', async () => {
     let code = '';
-    const sync: Scripted = new Scripted('replay', {
+    const sync: ScriptedStrategy = new ScriptedStrategy('replay', {
       session: {
         poll: (cx) => {
           world.host.sessionOver(1, 'disk-full');
-          code = codeOf(() => cx.verified);
+          code = catchErrorCode(() => cx.verified);
           return 'again';
         },
       },
@@ -144,12 +152,12 @@ describe('a context', () => {
     'H27: can send a final message to peers: ended by %s',
     async (by) => {
       const last: SyncCloseContext<string>[] = [];
-      const sync = new Scripted('replay', {
+      const sync = new ScriptedStrategy('replay', {
         session: {
           ...(by === 'poll' && { poll: () => ({ done: cursor(1, 1) }) }),
-          close: (farewell) => {
-            last.push(farewell);
-            farewell.sendTo(peer('n2'), 'thanks');
+          close: (closeContext) => {
+            last.push(closeContext);
+            closeContext.sendTo(peer('n2'), 'thanks');
           },
         },
       });
@@ -162,19 +170,21 @@ describe('a context', () => {
       expect(world.sent.map(({ to, envelope }) => [to, textCodec.decode(envelope.bytes)])).toEqual([
         ['n2', expect.stringContaining('thanks')],
       ]);
-      expect(codeOf(() => last[0]?.sendTo(peer('n2'), 'more'))).toBe('CONTEXT_REVOKED');
+      expect(catchErrorCode(() => last[0]?.sendTo(peer('n2'), 'more'))).toBe('CONTEXT_REVOKED');
       expect(world.sent).toHaveLength(1);
       expect(sync.overlaps).toEqual([]);
     },
   );
 
   it('is revoked if its session ended during creation, and the session is closed', async () => {
-    const sync = new Scripted('replay', { createSession: () => world.host.sessionOver(1, 'elected') });
+    const sync = new ScriptedStrategy('replay', {
+      createSession: () => world.host.sessionOver(1, 'elected'),
+    });
     const world: World = new World([sync]);
     world.open();
     await world.run();
     expect(sync.calls.slice(-2)).toEqual(['createSession 1', 'session 1 close']);
-    expect(codeOf(() => sync.cx.verified)).toBe('CONTEXT_REVOKED');
+    expect(catchErrorCode(() => sync.cx.verified)).toBe('CONTEXT_REVOKED');
     expect(sync.overlaps).toEqual([]);
   });
 });
@@ -212,21 +222,21 @@ describe('the log of a context', () => {
       () => log.termAt(1 as Index),
       () => log.read(1 as Index, 2 as Index, 1_000, () => {}),
     ]) {
-      expect(codeOf(use)).toBe('CONTEXT_REVOKED');
+      expect(catchErrorCode(use)).toBe('CONTEXT_REVOKED');
     }
   });
 
   it('limits pending reads, and rejects invalid ranges', async () => {
     const { world, cx } = await setup();
     const read = (first: number, last: number, bytes = 100, done: unknown = () => {}): string =>
-      codeOf(() => cx.log.read(first as Index, last as Index, bytes, done as never));
+      catchErrorCode(() => cx.log.read(first as Index, last as Index, bytes, done as never));
     expect(read(2, 1)).toBe('RangeError');
     expect(read(Number.NaN, 1)).toBe('RangeError');
     expect(read(1, 2, Number.NaN)).toBe('RangeError');
     expect(read(1, 2, 100, null)).toBe('RangeError');
     for (let i = 0; i < 64; i++) expect(read(1, 2)).toBe('nothing');
     expect(read(1, 2)).toBe('SYNC_REFUSED');
-    expect(world.log.asked).toBe(100);
+    expect(world.log.lastReadLimit).toBe(100);
     for (const answer of world.log.reads) answer();
     await world.run();
     for (let i = 0; i < 64; i++) expect(read(1, 2)).toBe('nothing');
@@ -240,6 +250,6 @@ describe('the machine of a context', () => {
     const { world, sync, cx } = await setup(machine);
     expect([cx.machine, sync.cx.machine]).toEqual([machine, machine]);
     world.host.sessionOver(1, 'elected');
-    expect(codeOf(() => sync.cx.machine)).toBe('CONTEXT_REVOKED');
+    expect(catchErrorCode(() => sync.cx.machine)).toBe('CONTEXT_REVOKED');
   });
 });

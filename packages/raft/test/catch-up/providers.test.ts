@@ -1,15 +1,15 @@
 import { type Cursor, cursor, EntryKind, type Index, noopMachine, type Snapshot } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import { checkStrategies } from '../../src/catch-up/strategy-codecs.ts';
-import { decodeFed, encodeFed } from '../../src/catch-up/sync-entry-payload.ts';
+import { decodeSyncEntry, encodeSyncEntry } from '../../src/catch-up/sync-entry-payload.ts';
 import { FakeLog } from './support/engine-session.ts';
-import { type Provider, Scripted } from './support/strategy.ts';
-import { codeOf, peer, World } from './support/world.ts';
+import { type Provider, ScriptedStrategy } from './support/strategy.ts';
+import { catchErrorCode, peer, World } from './support/world.ts';
 
 describe('strategies', () => {
   it('have one provider each, created once, and one codec for each version', async () => {
-    const first = new Scripted('first', { versions: { min: 2, max: 3 } });
-    const second = new Scripted('second');
+    const first = new ScriptedStrategy('first', { versions: { min: 2, max: 3 } });
+    const second = new ScriptedStrategy('second');
     const world = new World([first, second]);
     await world.run(60_000);
     expect(first.calls).toEqual(['messages 2', 'messages 3', 'createProvider']);
@@ -17,8 +17,9 @@ describe('strategies', () => {
   });
 
   it('are rejected if they are invalid', () => {
-    const named = (name: unknown): Scripted => new Scripted(name as string);
-    const ranged = (min: number, max: number): Scripted => new Scripted('a', { versions: { min, max } });
+    const named = (name: unknown): ScriptedStrategy => new ScriptedStrategy(name as string);
+    const ranged = (min: number, max: number): ScriptedStrategy =>
+      new ScriptedStrategy('a', { versions: { min, max } });
     const other = named('a');
     Object.assign(other, { descriptor: { ...other.descriptor, contractVersion: 2 } });
     const unsigned = named('a');
@@ -36,46 +37,46 @@ describe('strategies', () => {
       [[unsigned], 'BAD_OPTION'],
       [Array.from({ length: 17 }, (_, i) => named(`s${i}`)), 'BAD_OPTION'],
       [[other], 'PLUGIN_MISMATCH'],
-      [[{} as Scripted], 'PLUGIN_MISMATCH'],
-      [[undefined as unknown as Scripted], 'PLUGIN_MISMATCH'],
+      [[{} as ScriptedStrategy], 'PLUGIN_MISMATCH'],
+      [[undefined as unknown as ScriptedStrategy], 'PLUGIN_MISMATCH'],
       [[named('log-replay_1.x'), named('b')], 'nothing'],
     ] as const) {
-      expect(codeOf(() => checkStrategies(strategies))).toBe(code);
-      expect(codeOf(() => new World(strategies))).toBe(code);
+      expect(catchErrorCode(() => checkStrategies(strategies))).toBe(code);
+      expect(catchErrorCode(() => new World(strategies))).toBe(code);
     }
-    expect(codeOf(() => new World([], { stallMs: 0 }))).toBe('BAD_OPTION');
+    expect(catchErrorCode(() => new World([], { stallMs: 0 }))).toBe('BAD_OPTION');
   });
 
   it('without a codec for one of their versions are refused', () => {
-    const sync = new Scripted('a');
+    const sync = new ScriptedStrategy('a');
     sync.messages = () => undefined as never;
-    expect(codeOf(() => new World([sync]))).toBe('PLUGIN_MISMATCH');
+    expect(catchErrorCode(() => new World([sync]))).toBe('PLUGIN_MISMATCH');
   });
 
   it('that cannot create a provider make the join fail, and the others are closed', () => {
     let closed = 0;
-    const good = new Scripted('good', { provider: { close: () => closed++ } });
-    const bad = new Scripted('bad', {
+    const good = new ScriptedStrategy('good', { provider: { close: () => closed++ } });
+    const bad = new ScriptedStrategy('bad', {
       createProvider: () => {
         throw new Error('planted');
       },
     });
     expect(() => new World([good, bad])).toThrow('planted');
     expect(closed).toBe(1);
-    expect(codeOf(() => good.providerCx?.committed)).toBe('CONTEXT_REVOKED');
-    expect(codeOf(() => bad.providerCx?.committed)).toBe('CONTEXT_REVOKED');
-    const none = new Scripted('none');
+    expect(catchErrorCode(() => good.providerCx?.committed)).toBe('CONTEXT_REVOKED');
+    expect(catchErrorCode(() => bad.providerCx?.committed)).toBe('CONTEXT_REVOKED');
+    const none = new ScriptedStrategy('none');
     none.createProvider = () => ({}) as never;
-    expect(codeOf(() => new World([none]))).toBe('PLUGIN_MISMATCH');
+    expect(catchErrorCode(() => new World([none]))).toBe('PLUGIN_MISMATCH');
     none.createProvider = () => Promise.reject(new Error('planted')) as never;
-    expect(codeOf(() => new World([none]))).toBe('PLUGIN_MISMATCH');
+    expect(catchErrorCode(() => new World([none]))).toBe('PLUGIN_MISMATCH');
   });
 });
 
 describe('a provider', () => {
   it('may use its context during creation', async () => {
     const done: string[] = [];
-    const sync = new Scripted('a', {
+    const sync = new ScriptedStrategy('a', {
       createProvider: (cx) => {
         cx.start(async () => 'made', 'early');
         cx.wakeAfter(5);
@@ -91,7 +92,7 @@ describe('a provider', () => {
 
   it('receives the newest commit once per turn', async () => {
     const reported: Cursor[] = [];
-    const sync = new Scripted('a', { provider: { committed: (at) => reported.push(at) } });
+    const sync = new ScriptedStrategy('a', { provider: { committed: (at) => reported.push(at) } });
     const world = new World([sync]);
     world.host.committed(cursor(1, 3));
     world.host.committed(cursor(1, 4));
@@ -103,7 +104,7 @@ describe('a provider', () => {
   });
 
   it('is closed once, as its last call', async () => {
-    const sync = new Scripted('a', {
+    const sync = new ScriptedStrategy('a', {
       provider: { close: () => {}, poll: () => 'pending', committed: () => {} },
     });
     const world = new World([sync]);
@@ -112,7 +113,7 @@ describe('a provider', () => {
     world.host.close();
     world.host.close();
     world.host.committed(cursor(1, 3));
-    world.host.fed(encodeFed('a', new Uint8Array(1)), cursor(1, 3));
+    world.host.onSyncEntryApplied(encodeSyncEntry('a', new Uint8Array(1)), cursor(1, 3));
     world.bond('n2');
     world.open();
     world.host.turn();
@@ -123,7 +124,7 @@ describe('a provider', () => {
   });
 
   it('leaves no pending work when it is closed', async () => {
-    const sync = new Scripted('a', { createProvider: (cx) => cx.wakeAfter(60_000) });
+    const sync = new ScriptedStrategy('a', { createProvider: (cx) => cx.wakeAfter(60_000) });
     const world = new World([sync]);
     world.open();
     await world.run();
@@ -140,12 +141,12 @@ describe('a provider', () => {
         throw new Error('planted');
       };
       const handed: string[] = [];
-      const bad = new Scripted('bad', {
+      const bad = new ScriptedStrategy('bad', {
         createProvider: (cx) => cx.start(async () => 1, 'work'),
         provider: { [method]: fail } as Partial<Provider>,
         session: { receive: (text) => handed.push(text) },
       });
-      const good = new Scripted('good', {
+      const good = new ScriptedStrategy('good', {
         provider: { committed: () => {}, safeToPrunePrefix: () => 2 as Index },
       });
       const world = new World([bad, good]);
@@ -155,7 +156,7 @@ describe('a provider', () => {
       const bytes = new TextEncoder().encode('1:hello');
       world.host.received(peer('n2'), { strategy: 'bad', version: 1, bytes });
       world.host.committed(cursor(1, 2));
-      world.host.fed(encodeFed('bad', new Uint8Array(1)), cursor(1, 2));
+      world.host.onSyncEntryApplied(encodeSyncEntry('bad', new Uint8Array(1)), cursor(1, 2));
       await world.run();
       expect(world.host.safeToPrune()).toBe(method === 'safeToPrunePrefix' ? 0 : 2);
       // A `receive` that throws has consumed the message.
@@ -163,7 +164,7 @@ describe('a provider', () => {
       expect(good.count('provider committed')).toBe(1);
       expect(world.host.status().session?.strategy).toBe('bad');
       world.host.close();
-      expect(world.texts('warn')).toEqual([`bad: ${method} of its provider threw: planted`]);
+      expect(world.logTexts('warn')).toEqual([`bad: ${method} of its provider threw: planted`]);
       expect([...bad.overlaps, ...good.overlaps]).toEqual([]);
     },
   );
@@ -174,21 +175,21 @@ describe('a provider', () => {
     ['receive', { receive: () => undefined as never }, 'instead of a boolean'],
     ['receive', { receive: async () => true }, 'must be synchronous'],
   ])('whose %s returns an invalid value is logged', async (method, provider, why) => {
-    const sync = new Scripted('bad', { provider: provider as Partial<Provider> });
+    const sync = new ScriptedStrategy('bad', { provider: provider as Partial<Provider> });
     const world = new World([sync]);
     world.bond('n2');
     world.host.received(peer('n2'), { strategy: 'bad', version: 1, bytes: new TextEncoder().encode('1:x') });
     await world.run();
-    expect(world.texts('warn')[0]).toContain(`bad: ${method} of its provider threw: `);
-    expect(world.texts('warn')[0]).toContain(why);
+    expect(world.logTexts('warn')[0]).toContain(`bad: ${method} of its provider threw: `);
+    expect(world.logTexts('warn')[0]).toContain(why);
   });
 
   it('that consumes a message causes no log line', async () => {
-    const world = new World([new Scripted('good', { provider: { receive: () => true } })]);
+    const world = new World([new ScriptedStrategy('good', { provider: { receive: () => true } })]);
     world.bond('n2');
     world.host.received(peer('n2'), { strategy: 'good', version: 1, bytes: new TextEncoder().encode('1:x') });
     await world.run();
-    expect(world.texts('warn')).toEqual([]);
+    expect(world.logTexts('warn')).toEqual([]);
   });
 
   it.each(['poll', 'committed', 'marker', 'safeToPrunePrefix', 'completed', 'close'] as const)(
@@ -201,12 +202,12 @@ describe('a provider', () => {
           throw new Error('planted');
         },
       });
-      const bad = Object.assign(new Scripted('bad'), { createProvider: () => provider as Provider });
-      const good = new Scripted('good', { provider: { committed: () => {} } });
+      const bad = Object.assign(new ScriptedStrategy('bad'), { createProvider: () => provider as Provider });
+      const good = new ScriptedStrategy('good', { provider: { committed: () => {} } });
       const world = new World([bad, good]);
       lives = false;
       world.host.committed(cursor(1, 2));
-      world.host.fed(encodeFed('bad', new Uint8Array(1)), cursor(1, 2));
+      world.host.onSyncEntryApplied(encodeSyncEntry('bad', new Uint8Array(1)), cursor(1, 2));
       expect(world.host.safeToPrune()).toBeNull();
       await world.run();
       expect(good.count('provider committed')).toBe(1);
@@ -216,7 +217,7 @@ describe('a provider', () => {
   );
 
   it('that throws in each poll does not fill the log', async () => {
-    const sync = new Scripted('bad', {
+    const sync = new ScriptedStrategy('bad', {
       provider: {
         poll: (cx) => {
           cx.wakeAfter(10);
@@ -227,19 +228,19 @@ describe('a provider', () => {
     const world = new World([sync]);
     await world.run(60_000);
     expect(sync.count('provider poll')).toBeGreaterThan(5_000);
-    expect(world.texts('warn').length).toBeLessThanOrEqual(7);
+    expect(world.logTexts('warn').length).toBeLessThanOrEqual(7);
   });
 
   it('that throws in safeToPrunePrefix is reported with the right count', async () => {
     const fail = (): never => {
       throw new Error('planted');
     };
-    const world = new World([new Scripted('bad', { provider: { safeToPrunePrefix: fail } })]);
+    const world = new World([new ScriptedStrategy('bad', { provider: { safeToPrunePrefix: fail } })]);
     for (let times = 0; times < 4; times++) {
       world.host.safeToPrune();
       await world.run(4_000);
     }
-    expect(world.texts('warn')[1]).toContain('(repeated 2 times since the last warning)');
+    expect(world.logTexts('warn')[1]).toContain('(repeated 2 times since the last warning)');
   });
 });
 
@@ -253,17 +254,18 @@ describe('the compaction limit', () => {
     [[1.5, 2], 0],
     [[Number.NaN], 0],
     [[], null],
-  ])('for the strategy limits %j is %j', (words, least) => {
+  ])('for the strategy limits %j is %j', (words, min) => {
     const strategies = words.map(
-      (word, i) => new Scripted(`s${i}`, { provider: { safeToPrunePrefix: () => word as Index | null } }),
+      (word, i) =>
+        new ScriptedStrategy(`s${i}`, { provider: { safeToPrunePrefix: () => word as Index | null } }),
     );
-    const world = new World([...strategies, new Scripted('silent')]);
-    expect(world.host.safeToPrune()).toBe(least);
+    const world = new World([...strategies, new ScriptedStrategy('silent')]);
+    expect(world.host.safeToPrune()).toBe(min);
   });
 
   it('allows nothing while a strategy is being called', async () => {
     const words: unknown[] = [];
-    const sync: Scripted = new Scripted('a', {
+    const sync: ScriptedStrategy = new ScriptedStrategy('a', {
       provider: {
         safeToPrunePrefix: () => 2 as Index,
         committed: () => words.push(world.host.safeToPrune()),
@@ -279,7 +281,7 @@ describe('the compaction limit', () => {
 
 describe('fed data', () => {
   it('is an entry of its own kind, with the name of the strategy', async () => {
-    const sync = new Scripted('a');
+    const sync = new ScriptedStrategy('a');
     const world = new World([sync]);
     const bytes = new Uint8Array([1, 2, 3]);
     expect(sync.providerCx?.feedCommand({ bytes })).toBe(false);
@@ -289,16 +291,16 @@ describe('fed data', () => {
     expect(sync.providerCx?.feedCommand({ command: 9 })).toBe(true);
     await world.run();
     expect(world.proposed.map(({ kind }) => kind)).toEqual([EntryKind.sync, EntryKind.command]);
-    expect(decodeFed(world.proposed[0]?.payload ?? bytes)).toEqual({ strategy: 'a', bytes });
+    expect(decodeSyncEntry(world.proposed[0]?.payload ?? bytes)).toEqual({ strategy: 'a', bytes });
     expect(world.proposed[1]?.payload).toEqual(new Uint8Array([9]));
   });
 
   it('must be bytes, and is limited in size', () => {
-    const sync = new Scripted('a');
+    const sync = new ScriptedStrategy('a');
     const world = new World([sync]);
     world.leads = true;
     const feed = (bytes: unknown): string =>
-      codeOf(() => sync.providerCx?.feedCommand({ bytes: bytes as Uint8Array }));
+      catchErrorCode(() => sync.providerCx?.feedCommand({ bytes: bytes as Uint8Array }));
     expect(feed(new Uint8Array(64 * 1024))).toBe('nothing');
     expect(feed(new Uint8Array(64 * 1024 + 1))).toBe('RangeError');
     expect(feed('text')).toBe('TypeError');
@@ -320,13 +322,13 @@ describe('fed data', () => {
     };
     const marker: Provider['marker'] = (bytes, at, snapshot) =>
       reported.push([...bytes], at, snapshot?.length);
-    const sync = new Scripted('a', { provider: { marker } });
-    const world = new World([sync, new Scripted('b')], { machine });
-    world.host.fed(encodeFed('a', new Uint8Array([1])), cursor(1, 3));
+    const sync = new ScriptedStrategy('a', { provider: { marker } });
+    const world = new World([sync, new ScriptedStrategy('b')], { machine });
+    world.host.onSyncEntryApplied(encodeSyncEntry('a', new Uint8Array([1])), cursor(1, 3));
     expect(reported).toEqual([[1], cursor(1, 3), 1]);
     expect(released).toEqual([]);
-    world.host.fed(encodeFed('b', new Uint8Array([7])), cursor(1, 4));
-    world.host.fed(encodeFed('a', new Uint8Array([2])), cursor(1, 5));
+    world.host.onSyncEntryApplied(encodeSyncEntry('b', new Uint8Array([7])), cursor(1, 4));
+    world.host.onSyncEntryApplied(encodeSyncEntry('a', new Uint8Array([2])), cursor(1, 5));
     expect(reported.slice(3)).toEqual([[2], cursor(1, 5), 2]);
     expect(released).toEqual([1]);
     world.host.close();
@@ -335,66 +337,66 @@ describe('fed data', () => {
 
   it('is delivered as a copy, even if the entry is in a Buffer whose slices share memory', () => {
     const marker: Provider['marker'] = (bytes) => bytes.fill(9);
-    const world = new World([new Scripted('a', { provider: { marker } })]);
-    const payload = Buffer.from(encodeFed('a', new Uint8Array([1, 2, 3])));
+    const world = new World([new ScriptedStrategy('a', { provider: { marker } })]);
+    const payload = Buffer.from(encodeSyncEntry('a', new Uint8Array([1, 2, 3])));
     const before = [...payload];
-    world.host.fed(payload, cursor(1, 3));
+    world.host.onSyncEntryApplied(payload, cursor(1, 3));
     expect([...payload]).toEqual(before);
   });
 
   it('is delivered without a state if the machine cannot be captured', () => {
     const reported: unknown[] = [];
-    const sync = new Scripted('a', {
+    const sync = new ScriptedStrategy('a', {
       provider: { marker: (_bytes, _at, snapshot) => reported.push(snapshot) },
     });
-    new World([sync]).host.fed(encodeFed('a', new Uint8Array(1)), cursor(1, 3));
+    new World([sync]).host.onSyncEntryApplied(encodeSyncEntry('a', new Uint8Array(1)), cursor(1, 3));
     const createSnapshot = (): never => {
       throw new Error('planted');
     };
     const world = new World([sync], {
       machine: { ...noopMachine(), createSnapshot, installSnapshot: () => {} } as never,
     });
-    world.host.fed(encodeFed('a', new Uint8Array(1)), cursor(1, 3));
+    world.host.onSyncEntryApplied(encodeSyncEntry('a', new Uint8Array(1)), cursor(1, 3));
     expect(reported).toEqual([null, null]);
-    expect(world.texts('warn')).toEqual(['a: cannot take a snapshot of the state machine: planted']);
+    expect(world.logTexts('warn')).toEqual(['a: cannot take a snapshot of the state machine: planted']);
   });
 
   it('is queued in order if it is applied during a strategy call', async () => {
     const reported: number[] = [];
-    const sync = new Scripted('a', {
+    const sync = new ScriptedStrategy('a', {
       provider: {
         marker: (bytes) => reported.push(bytes[0] ?? 0),
         committed: () => {
-          world.host.fed(encodeFed('a', new Uint8Array([1])), cursor(1, 3));
-          world.host.fed(encodeFed('a', new Uint8Array([2])), cursor(1, 4));
+          world.host.onSyncEntryApplied(encodeSyncEntry('a', new Uint8Array([1])), cursor(1, 3));
+          world.host.onSyncEntryApplied(encodeSyncEntry('a', new Uint8Array([2])), cursor(1, 4));
         },
       },
     });
     const world: World = new World([sync]);
     world.host.committed(cursor(1, 4));
     world.turn();
-    world.host.fed(encodeFed('a', new Uint8Array([3])), cursor(1, 5));
+    world.host.onSyncEntryApplied(encodeSyncEntry('a', new Uint8Array([3])), cursor(1, 5));
     await world.run();
     expect(reported).toEqual([1, 2, 3]);
     expect(sync.overlaps).toEqual([]);
   });
 
   it('is ignored and logged if the strategy is unknown or the payload is invalid', () => {
-    const world = new World([new Scripted('a')]);
-    world.host.fed(encodeFed('other', new Uint8Array(1)), cursor(1, 3));
-    world.host.fed(new Uint8Array([200]), cursor(1, 4));
-    expect(world.texts('warn')).toEqual([expect.stringContaining('entry 4')]);
-    expect(world.texts('info')).toEqual([expect.stringContaining('entries of the sync strategy other')]);
-    expect(codeOf(() => decodeFed(new Uint8Array([1, 32, 0])))).toBe('DecodeError');
-    expect(codeOf(() => decodeFed(new Uint8Array([...encodeFed('a', new Uint8Array(1)), 0])))).toBe(
-      'DecodeError',
-    );
+    const world = new World([new ScriptedStrategy('a')]);
+    world.host.onSyncEntryApplied(encodeSyncEntry('other', new Uint8Array(1)), cursor(1, 3));
+    world.host.onSyncEntryApplied(new Uint8Array([200]), cursor(1, 4));
+    expect(world.logTexts('warn')).toEqual([expect.stringContaining('entry 4')]);
+    expect(world.logTexts('info')).toEqual([expect.stringContaining('entries of the sync strategy other')]);
+    expect(catchErrorCode(() => decodeSyncEntry(new Uint8Array([1, 32, 0])))).toBe('DecodeError');
+    expect(
+      catchErrorCode(() => decodeSyncEntry(new Uint8Array([...encodeSyncEntry('a', new Uint8Array(1)), 0]))),
+    ).toBe('DecodeError');
   });
 });
 
 describe('a group’s log', () => {
   it('is never passed to a strategy directly', () => {
-    const sync = new Scripted('a');
+    const sync = new ScriptedStrategy('a');
     const world = new World([sync]);
     expect(sync.providerCx?.log).not.toBe(world.log);
     expect(sync.providerCx?.log).not.toBeInstanceOf(FakeLog);

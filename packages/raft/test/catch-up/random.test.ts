@@ -1,10 +1,10 @@
 import { cursor, type Index, SmaltiError } from '@smalti/core';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { encodeFed } from '../../src/catch-up/sync-entry-payload.ts';
-import { entriesOf, type FakeEngineSession } from './support/engine-session.ts';
-import { Scripted, type SessionCx } from './support/strategy.ts';
-import { codeOf, peer, World } from './support/world.ts';
+import { encodeSyncEntry } from '../../src/catch-up/sync-entry-payload.ts';
+import { createEntries, type FakeEngineSession } from './support/engine-session.ts';
+import { ScriptedStrategy, type SessionCx } from './support/strategy.ts';
+import { catchErrorCode, peer, World } from './support/world.ts';
 
 const TERMS = [1, 1, 1, 2, 2, 2];
 
@@ -37,14 +37,14 @@ const step = fc.oneof(
  * A sync strategy that the test controls. The test sets an action for a method, and the strategy performs it on the next call of that
  * method.
  */
-class Driven {
+class ControlledStrategy {
   readonly plans = new Map<string, string[]>();
-  readonly scripted: Scripted;
+  readonly scripted: ScriptedStrategy;
   world: World | null = null;
 
   constructor(name: string, stack: string[]) {
     const act = (method: string, cx: SessionCx): unknown => this.#act(method, cx);
-    this.scripted = new Scripted(
+    this.scripted = new ScriptedStrategy(
       name,
       {
         createSession: (cx) => void act('createSession', cx),
@@ -79,7 +79,7 @@ class Driven {
       case 'start':
         return cx.start(async () => cx.append([], () => {}), 'work');
       case 'append':
-        return cx.append(entriesOf(cx.verified.index + 1, TERMS.slice(cx.verified.index)), () => {});
+        return cx.append(createEntries(cx.verified.index + 1, TERMS.slice(cx.verified.index)), () => {});
       case 'done':
         return { done: cx.verified };
       case 'failed':
@@ -99,7 +99,7 @@ class Driven {
 }
 
 /** Checks the invariants of one strategy's calls. */
-function check({ calls, overlaps, contexts }: Scripted, live: boolean): void {
+function check({ calls, overlaps, contexts }: ScriptedStrategy, live: boolean): void {
   expect(overlaps).toEqual([]);
   expect(calls.filter((call) => call === 'createProvider')).toHaveLength(1);
   for (const who of ['provider', ...contexts.map((_, i) => `session ${i + 1}`)]) {
@@ -110,7 +110,7 @@ function check({ calls, overlaps, contexts }: Scripted, live: boolean): void {
   }
   for (const [i, cx] of contexts.entries()) {
     const closed = calls.includes(`session ${i + 1} close`);
-    const dead = codeOf(() => cx.verified) === 'CONTEXT_REVOKED';
+    const dead = catchErrorCode(() => cx.verified) === 'CONTEXT_REVOKED';
     if (closed || i < contexts.length - 1 || !live) expect(dead).toBe(true);
   }
 }
@@ -120,14 +120,14 @@ describe('in random histories of a host', () => {
     await fc.assert(
       fc.asyncProperty(fc.array(step, { maxLength: 60 }), async (steps) => {
         const stack: string[] = [];
-        const driven = [new Driven('a', stack), new Driven('b', stack)];
+        const driven = [new ControlledStrategy('a', stack), new ControlledStrategy('b', stack)];
         const world = new World(
           driven.map(({ scripted }) => scripted),
           { stallMs: 300 },
         );
         for (const each of driven) each.world = world;
         for (const next of steps) {
-          await happen(world, driven, next);
+          await runStep(world, driven, next);
           for (const { scripted } of driven) check(scripted, true);
         }
         const sessions = driven.flatMap(({ scripted }) => scripted.contexts);
@@ -137,7 +137,8 @@ describe('in random histories of a host', () => {
           check(scripted, false);
           expect(scripted.calls.at(-1)).toBe('provider close');
         }
-        for (const cx of sessions) expect(codeOf(() => cx.append([], () => {}))).toBe('CONTEXT_REVOKED');
+        for (const cx of sessions)
+          expect(catchErrorCode(() => cx.append([], () => {}))).toBe('CONTEXT_REVOKED');
       }),
       { numRuns: 200 },
     );
@@ -146,7 +147,11 @@ describe('in random histories of a host', () => {
 
 type Step = { readonly event: string; readonly ms?: number; readonly act?: string };
 
-async function happen(world: World, driven: readonly Driven[], { event, ms, act }: Step): Promise<void> {
+async function runStep(
+  world: World,
+  driven: readonly ControlledStrategy[],
+  { event, ms, act }: Step,
+): Promise<void> {
   const { host } = world;
   if (act !== undefined) {
     for (const { plans } of driven) plans.set(event, [...(plans.get(event) ?? []), act]);
@@ -173,7 +178,7 @@ async function happen(world: World, driven: readonly Driven[], { event, ms, act 
     },
     garbage: () => host.received(from, message('nonsense')),
     committed: () => host.committed(cursor(1, 2)),
-    fed: () => host.fed(encodeFed('b', new Uint8Array(1)), cursor(1, 2)),
+    fed: () => host.onSyncEntryApplied(encodeSyncEntry('b', new Uint8Array(1)), cursor(1, 2)),
     prune: () => host.safeToPrune(),
     buffered: () => host.buffered(cursor(2, 6), 1, 40),
   };
@@ -182,5 +187,5 @@ async function happen(world: World, driven: readonly Driven[], { event, ms, act 
 }
 
 function finishWrites(engineSession: FakeEngineSession | null): void {
-  while (engineSession !== null && engineSession.writing > 0) engineSession.written();
+  while (engineSession !== null && engineSession.writing > 0) engineSession.completeWrite();
 }

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { report } from './support/report.ts';
-import { Scripted } from './support/strategy.ts';
+import { ScriptedStrategy } from './support/strategy.ts';
 import { peer, World } from './support/world.ts';
 
 describe('a progress report', () => {
   it('is shown to operators, and summed over sessions by source', async () => {
-    const sync = new Scripted('replay');
+    const sync = new ScriptedStrategy('replay');
     const world = new World([sync]);
     const engineSession = world.open();
     await world.run();
@@ -28,7 +28,7 @@ describe('a progress report', () => {
     ['an invalid count', { ...report(1), sources: new Map([['n2', Number.POSITIVE_INFINITY]]) }],
     ['too many peers', { ...report(1), peers: Array.from({ length: 2_000 }, (_, i) => `n${i}`) }],
   ])('is refused if it is %s', async (_, wrong) => {
-    const sync = new Scripted('replay');
+    const sync = new ScriptedStrategy('replay');
     const world = new World([sync]);
     world.open();
     await world.run();
@@ -36,7 +36,7 @@ describe('a progress report', () => {
   });
 
   it('is copied', async () => {
-    const sync = new Scripted('replay');
+    const sync = new ScriptedStrategy('replay');
     const world = new World([sync]);
     world.open();
     await world.run();

@@ -3,22 +3,22 @@ import { describe, expect, it } from 'vitest';
 import { diskFull, type FakeEngineSession } from './support/engine-session.ts';
 import { report } from './support/report.ts';
 import { chunkName, FakeSnapshots } from './support/snapshots.ts';
-import { Scripted, type SessionCx } from './support/strategy.ts';
-import { codeOf, World } from './support/world.ts';
+import { ScriptedStrategy, type SessionCx } from './support/strategy.ts';
+import { catchErrorCode, World } from './support/world.ts';
 
 const MINUTES = 120_000;
 const ANCHOR: Anchor = { at: cursor(2, 5), root: chunkName(7) };
 
 interface Setup {
   readonly world: World;
-  readonly sync: Scripted;
+  readonly sync: ScriptedStrategy;
   readonly store: FakeSnapshots;
   readonly cx: SessionCx;
   readonly engineSession: FakeEngineSession;
 }
 
 async function setup(stallMs = 1_000): Promise<Setup> {
-  const sync = new Scripted('snapshots');
+  const sync = new ScriptedStrategy('snapshots');
   const store = new FakeSnapshots();
   const world = new World([sync], {
     stallMs,
@@ -45,7 +45,7 @@ function reported() {
 
 describe('the checkpoints of a session', () => {
   it('are null if the node keeps none', async () => {
-    const sync = new Scripted('snapshots');
+    const sync = new ScriptedStrategy('snapshots');
     const world = new World([sync]);
     world.open();
     await world.run();
@@ -55,14 +55,14 @@ describe('the checkpoints of a session', () => {
   it('that would replace a more durable log are offered only as a last resort, and never for a repair', async () => {
     const fails = { failed: new SmaltiError('CANNOT_SYNC', 'nobody has the entries') };
     const given: boolean[] = [];
-    const sync = new Scripted('snapshots', {
+    const sync = new ScriptedStrategy('snapshots', {
       createSession: (cx) => given.push(cx.snapshots !== null),
       session: { poll: () => fails },
     });
     const world = new World([sync], {
       tune: (port) => {
         port.snapshots = new FakeSnapshots();
-        port.cutsLog = false;
+        port.compactsLog = false;
       },
     });
     const engineSession = world.open();
@@ -117,7 +117,7 @@ describe('the checkpoints of a session', () => {
     for (let i = 0; i < 256; i++) {
       snapshots(all).get(chunkName(i === 0 ? 1 : 2), (_, bytes) => lengths.push(bytes?.length ?? null));
     }
-    expect(codeOf(() => snapshots(all).get(chunkName(1), () => {}))).toBe('SYNC_REFUSED');
+    expect(catchErrorCode(() => snapshots(all).get(chunkName(1), () => {}))).toBe('SYNC_REFUSED');
     for (const answer of all.store.gets.splice(0)) answer();
     expect(lengths).toEqual([]);
     await all.world.run();
@@ -131,7 +131,7 @@ describe('the checkpoints of a session', () => {
     const { answers, done } = reported();
     const large = new Map([[chunkName(1), new Uint8Array(17 * 1024 * 1024)]]);
     snapshots(all).put(large, done);
-    expect(codeOf(() => snapshots(all).put(new Map([[chunkName(2), new Uint8Array(1)]]), done))).toBe(
+    expect(catchErrorCode(() => snapshots(all).put(new Map([[chunkName(2), new Uint8Array(1)]]), done))).toBe(
       'SYNC_REFUSED',
     );
     all.store.puts.shift()?.();
@@ -192,13 +192,13 @@ describe('the checkpoints of a session', () => {
     all.world.host.sessionOver(all.engineSession.epoch, 'elected');
     lease.renew(20 * MINUTES);
     expect([first?.until, first?.released]).toEqual([MINUTES + 100, false]);
-    expect(codeOf(() => snapshots(all))).toBe('CONTEXT_REVOKED');
+    expect(catchErrorCode(() => snapshots(all))).toBe('CONTEXT_REVOKED');
   });
 
   it('H27: are kept by at most 16 unexpired leases', async () => {
     const all = await setup();
     for (let i = 0; i < 16; i++) snapshots(all).lease(null, 50);
-    expect(codeOf(() => snapshots(all).lease(null, 50))).toBe('SYNC_REFUSED');
+    expect(catchErrorCode(() => snapshots(all).lease(null, 50))).toBe('SYNC_REFUSED');
     await all.world.run(50);
     snapshots(all).lease(null, 500);
     expect(all.store.leases).toHaveLength(17);
@@ -215,10 +215,10 @@ describe('the checkpoints of a session', () => {
     all.store.gets.shift()?.();
     await all.world.run();
     expect(answers).toEqual([]);
-    expect(codeOf(() => view.has(chunkName(1)))).toBe('CONTEXT_REVOKED');
-    expect(codeOf(() => view.manifests())).toBe('CONTEXT_REVOKED');
-    expect(codeOf(() => view.put(new Map(), () => {}))).toBe('CONTEXT_REVOKED');
-    expect(codeOf(() => view.lease(null, 1))).toBe('CONTEXT_REVOKED');
+    expect(catchErrorCode(() => view.has(chunkName(1)))).toBe('CONTEXT_REVOKED');
+    expect(catchErrorCode(() => view.manifests())).toBe('CONTEXT_REVOKED');
+    expect(catchErrorCode(() => view.put(new Map(), () => {}))).toBe('CONTEXT_REVOKED');
+    expect(catchErrorCode(() => view.lease(null, 1))).toBe('CONTEXT_REVOKED');
   });
 });
 
@@ -231,7 +231,7 @@ describe('an install', () => {
     expect(all.cx.mustInstall).toBe(true);
     const { answers, done } = reported();
     all.cx.install(ANCHOR, done);
-    all.engineSession.installed();
+    all.engineSession.completeInstall();
     expect(answers).toEqual([]);
     await all.world.run();
     expect(answers).toEqual([null]);
@@ -252,20 +252,20 @@ describe('an install', () => {
     expect(answers[0]?.message).toContain('no leader has announced');
     expect(answers[3]?.message).toContain('an install is already in progress');
     expect(all.world.host.status().session).not.toBeNull();
-    expect(codeOf(() => all.cx.install(ANCHOR, null as never))).toBe('TypeError');
+    expect(catchErrorCode(() => all.cx.install(ANCHOR, null as never))).toBe('TypeError');
   });
 
   it('names a missing chunk, and can be retried', async () => {
     const all = await setup();
     const { answers, done } = reported();
     all.cx.install(ANCHOR, done);
-    all.engineSession.installed(
+    all.engineSession.completeInstall(
       new SmaltiError('SYNC_REFUSED', 'a chunk is missing', { details: { part: chunkName(3) } }),
     );
     await all.world.run();
     expect(answers[0]?.details).toMatchObject({ part: chunkName(3) });
     all.cx.install(ANCHOR, done);
-    all.engineSession.installed();
+    all.engineSession.completeInstall();
     await all.world.run();
     expect(answers[1]).toBeNull();
   });
@@ -274,7 +274,7 @@ describe('an install', () => {
     const all = await setup();
     const { answers, done } = reported();
     all.cx.install(ANCHOR, done);
-    all.engineSession.installed(diskFull());
+    all.engineSession.completeInstall(diskFull());
     await all.world.run();
     expect(answers[0]?.code).toBe('STORAGE_FULL');
     expect(all.sync.calls.at(-1)).toBe('session 1 close');
@@ -286,7 +286,7 @@ describe('an install', () => {
     const { answers, done } = reported();
     all.cx.install(ANCHOR, done);
     all.world.host.sessionOver(all.engineSession.epoch, 'elected');
-    all.engineSession.installed();
+    all.engineSession.completeInstall();
     await all.world.run();
     expect(answers).toEqual([]);
   });
@@ -299,9 +299,9 @@ describe('an install', () => {
       engineSession.installs[0]?.progressed();
     }
     await world.run(15_000);
-    expect(codeOf(() => cx.snapshots)).not.toBe('CONTEXT_REVOKED');
+    expect(catchErrorCode(() => cx.snapshots)).not.toBe('CONTEXT_REVOKED');
     await world.run(7_000);
-    expect(codeOf(() => cx.snapshots)).toBe('CONTEXT_REVOKED');
+    expect(catchErrorCode(() => cx.snapshots)).toBe('CONTEXT_REVOKED');
   });
 
   it('may go twenty stall timeouts without progress', async () => {
@@ -313,7 +313,7 @@ describe('an install', () => {
       const lives = ms < 20_000;
       expect(all.sync.count('session 1 close')).toBe(lives ? 0 : 1);
       if (!lives) continue;
-      all.engineSession.installed(new SmaltiError('SYNC_REFUSED', 'planted'));
+      all.engineSession.completeInstall(new SmaltiError('SYNC_REFUSED', 'planted'));
       await all.world.run(900);
       expect(answers).toHaveLength(1);
       expect(all.sync.count('session 1 close')).toBe(0);

@@ -11,7 +11,7 @@ const MIB = 1024 * KIB;
 const MAX_MESSAGE_BYTES = 32 * MIB;
 
 /** A channel whose compressor finishes a job only when the test calls `finish`. A message's version serves as its number. */
-class Bench {
+class ChannelHarness {
   now = 0;
   isLaneFull = false;
   wakes = 0;
@@ -39,7 +39,7 @@ class Bench {
         writable: () => this.wakes++,
       }),
     });
-    this.channel.offered(offered);
+    this.channel.setPeerCodecs(offered);
   }
 
   send(version: number, length: number, isFromProvider = true): boolean {
@@ -73,10 +73,10 @@ describe('sending', () => {
     ['deflate', ['zstd', 'deflate'], 'deflate'],
     ['future zstd deflate', ['deflate'], 'deflate'],
   ] as const)('to a peer with "%s" from a node with %j uses %s', (offered, codecs, codec) => {
-    const bench = new Bench(offered, codecs);
-    bench.send(1, 5000);
-    bench.finish(100);
-    expect(bench.sent).toMatchObject([{ codec, plainLength: 5000, bytes: { length: 100 } }]);
+    const harness = new ChannelHarness(offered, codecs);
+    harness.send(1, 5000);
+    harness.finish(100);
+    expect(harness.sent).toMatchObject([{ codec, plainLength: 5000, bytes: { length: 100 } }]);
   });
 
   it.each([
@@ -84,21 +84,21 @@ describe('sending', () => {
     ['future', ['zstd', 'deflate']],
     ['zstd deflate', []],
   ] as const)('to a peer with "%s" from a node with %j adds no field', (offered, codecs) => {
-    const bench = new Bench(offered, codecs);
-    bench.send(1, MIB);
-    expect(bench.sent.map(Object.keys)).toEqual([['type', 'strategy', 'version', 'bytes']]);
+    const harness = new ChannelHarness(offered, codecs);
+    harness.send(1, MIB);
+    expect(harness.sent.map(Object.keys)).toEqual([['type', 'strategy', 'version', 'bytes']]);
   });
 
   it("compresses neither small messages nor a session's, and keeps the order", () => {
-    const bench = new Bench();
-    bench.send(1, 5000);
-    bench.send(2, 1000);
-    bench.send(3, 5000, false);
-    bench.send(4, 5000);
-    expect(bench.sent).toEqual([]);
-    bench.finish(100);
-    bench.finish(100);
-    expect(bench.sent.map(({ version, codec = 'plain' }) => `${version} ${codec}`)).toEqual([
+    const harness = new ChannelHarness();
+    harness.send(1, 5000);
+    harness.send(2, 1000);
+    harness.send(3, 5000, false);
+    harness.send(4, 5000);
+    expect(harness.sent).toEqual([]);
+    harness.finish(100);
+    harness.finish(100);
+    expect(harness.sent.map(({ version, codec = 'plain' }) => `${version} ${codec}`)).toEqual([
       '1 zstd',
       '2 plain',
       '3 plain',
@@ -107,101 +107,101 @@ describe('sending', () => {
   });
 
   it("is not affected by the reuse of a strategy's buffer", () => {
-    const bench = new Bench();
+    const harness = new ChannelHarness();
     const bytes = new Uint8Array(5000).fill(1);
-    bench.channel.send({ strategy: 's', version: 1, bytes }, true);
+    harness.channel.send({ strategy: 's', version: 1, bytes }, true);
     bytes.fill(2);
-    expect(bench.jobs[0]?.bytes[0]).toBe(1);
+    expect(harness.jobs[0]?.bytes[0]).toBe(1);
   });
 
   it('refuses messages beyond 4 MiB, and wakes the host when one has left', () => {
-    const bench = new Bench();
-    expect([1, 2, 3, 4].map((version) => bench.send(version, MIB))).toEqual([true, true, true, false]);
-    bench.finish(100);
-    expect(bench.wakes).toBe(1);
-    expect(bench.send(4, MIB)).toBe(true);
-    expect(new Bench().send(1, 8 * MIB)).toBe(true);
+    const harness = new ChannelHarness();
+    expect([1, 2, 3, 4].map((version) => harness.send(version, MIB))).toEqual([true, true, true, false]);
+    harness.finish(100);
+    expect(harness.wakes).toBe(1);
+    expect(harness.send(4, MIB)).toBe(true);
+    expect(new ChannelHarness().send(1, 8 * MIB)).toBe(true);
   });
 
   it('keeps a compressed message until the lane has space', () => {
-    const bench = new Bench();
-    bench.isLaneFull = true;
-    bench.send(1, 5000);
-    bench.finish(100);
-    bench.send(2, 10);
-    bench.isLaneFull = false;
-    bench.channel.flush();
-    expect(bench.sent).toMatchObject([{ version: 1, codec: 'zstd' }, { version: 2 }]);
+    const harness = new ChannelHarness();
+    harness.isLaneFull = true;
+    harness.send(1, 5000);
+    harness.finish(100);
+    harness.send(2, 10);
+    harness.isLaneFull = false;
+    harness.channel.flush();
+    expect(harness.sent).toMatchObject([{ version: 1, codec: 'zstd' }, { version: 2 }]);
   });
 
   it.each([4600, new Error('out of memory')])('pauses compression after the result %s', (result) => {
-    const bench = new Bench();
-    bench.send(1, 5000);
-    bench.finish(result);
-    expect(bench.sent).toEqual([{ type: 'sync', strategy: 's', version: 1, bytes: new Uint8Array(5000) }]);
-    expect(bench.countPlain(5000)).toBe(3);
+    const harness = new ChannelHarness();
+    harness.send(1, 5000);
+    harness.finish(result);
+    expect(harness.sent).toEqual([{ type: 'sync', strategy: 's', version: 1, bytes: new Uint8Array(5000) }]);
+    expect(harness.countPlain(5000)).toBe(3);
   });
 
   it.each([
     [1, 32],
     [8, 0],
   ])('after a receipt for 100 kB within %i ms leaves %i such messages uncompressed', (delayMs, count) => {
-    const bench = new Bench();
-    bench.send(1, MIB);
-    bench.now += 1000;
-    bench.finish(100_000);
-    bench.now += delayMs;
-    bench.channel.receipted(bench.sent[0]?.receipt ?? 0);
-    expect(bench.countPlain(100_000)).toBe(count);
+    const harness = new ChannelHarness();
+    harness.send(1, MIB);
+    harness.now += 1000;
+    harness.finish(100_000);
+    harness.now += delayMs;
+    harness.channel.recordReceipt(harness.sent[0]?.receipt ?? 0);
+    expect(harness.countPlain(100_000)).toBe(count);
   });
 
   it('times a run of messages as a whole', () => {
-    const bench = new Bench();
-    for (let i = 0; i < 10; i++) bench.send(1, 100_000, false);
-    bench.now += 25;
-    bench.channel.receipted(10);
-    expect(bench.countPlain(100_000)).toBe(32);
+    const harness = new ChannelHarness();
+    for (let i = 0; i < 10; i++) harness.send(1, 100_000, false);
+    harness.now += 25;
+    harness.channel.recordReceipt(10);
+    expect(harness.countPlain(100_000)).toBe(32);
   });
 
   it.each([
     [13, 63],
     [14, 0],
   ])('after a receipt for 200 kB within %i ms tries %i plain messages, once', (delayMs, count) => {
-    const bench = new Bench();
-    bench.send(1, 200_000, false);
-    bench.now += delayMs;
-    bench.channel.receipted(1);
-    for (let i = 0; i < count; i++) bench.send(1, 100_000);
-    expect(bench.jobs).toEqual([]);
-    bench.now += 1_000;
-    bench.send(1, 200_000, false);
-    bench.now += delayMs;
-    bench.channel.receipted(count + 2);
-    expect(bench.countPlain(100_000)).toBe(0);
+    const harness = new ChannelHarness();
+    harness.send(1, 200_000, false);
+    harness.now += delayMs;
+    harness.channel.recordReceipt(1);
+    for (let i = 0; i < count; i++) harness.send(1, 100_000);
+    expect(harness.jobs).toEqual([]);
+    harness.now += 1_000;
+    harness.send(1, 200_000, false);
+    harness.now += delayMs;
+    harness.channel.recordReceipt(count + 2);
+    expect(harness.countPlain(100_000)).toBe(0);
   });
 
   it('tries plain messages ever more rarely on a link of 200 Mbit/s', () => {
-    const bench = new Bench();
+    const harness = new ChannelHarness();
     const trialsAtMib: number[] = [];
     for (let mib = 0, wasPlain = false; mib < 160; mib++) {
-      bench.send(1, MIB);
-      const isPlain = bench.jobs.length === 0;
-      if (!isPlain) bench.finish(MIB / 4);
+      harness.send(1, MIB);
+      const isPlain = harness.jobs.length === 0;
+      if (!isPlain) harness.finish(MIB / 4);
       if (isPlain && !wasPlain) trialsAtMib.push(mib);
       wasPlain = isPlain;
-      const { bytes, receipt = 0 } = bench.sent.pop() as SyncMessage;
-      bench.now += bytes.length / 25_000;
-      bench.channel.receipted(receipt);
+      const { bytes, receipt = 0 } = harness.sent.pop() as SyncMessage;
+      harness.now += bytes.length / 25_000;
+      harness.channel.recordReceipt(receipt);
     }
     // Between two trials, 10 and then 26 MiB on the wire carry four times as many plain bytes.
     expect(trialsAtMib).toEqual([1, 47, 157]);
   });
 
   it('ignores a receipt that it does not await', () => {
-    const bench = new Bench();
-    for (let i = 0; i < 65; i++) bench.send(1, 40_000, false);
-    for (const id of [0, 1, 66]) bench.channel.receipted(id);
-    expect(bench.countPlain(5000)).toBe(0);
+    const harness = new ChannelHarness();
+    for (let i = 0; i < 65; i++) harness.send(1, 40_000, false);
+    for (const id of [0, 1, 66]) harness.channel.recordReceipt(id);
+    expect(harness.countPlain(5000)).toBe(0);
   });
 });
 
@@ -209,14 +209,14 @@ describe('receiving', () => {
   const compressed = { codec: 'deflate', plainLength: 5000 };
 
   it('keeps the order, and sends receipts before it decompresses', () => {
-    const bench = new Bench();
-    bench.receive(1, { ...compressed, receipt: 7 });
-    bench.receive(2);
-    expect(bench.control).toEqual([{ type: 'sync-receipt', id: 7 }]);
-    expect(bench.jobs).toMatchObject([{ maxBytes: 5000 }]);
-    expect(bench.delivered).toEqual([]);
-    bench.finish(5000);
-    expect(bench.delivered).toMatchObject([
+    const harness = new ChannelHarness();
+    harness.receive(1, { ...compressed, receipt: 7 });
+    harness.receive(2);
+    expect(harness.control).toEqual([{ type: 'sync-receipt', id: 7 }]);
+    expect(harness.jobs).toMatchObject([{ maxBytes: 5000 }]);
+    expect(harness.delivered).toEqual([]);
+    harness.finish(5000);
+    expect(harness.delivered).toMatchObject([
       { version: 1, bytes: { length: 5000 }, error: undefined },
       { version: 2, bytes: { length: 10 }, error: undefined },
     ]);
@@ -228,32 +228,32 @@ describe('receiving', () => {
     [{}, 4999, 'it has 4999 bytes after decompression, not 5000'],
     [{}, new Error('wrong checksum'), 'wrong checksum'],
   ])('marks a message with %j and the result %s as corrupt, and continues', (fields, result, text) => {
-    const bench = new Bench();
-    bench.receive(1, { ...compressed, ...fields });
-    bench.receive(2);
-    if (result !== null) bench.finish(result);
-    expect(bench.delivered.map(({ error }) => error?.message)).toEqual([
+    const harness = new ChannelHarness();
+    harness.receive(1, { ...compressed, ...fields });
+    harness.receive(2);
+    if (result !== null) harness.finish(result);
+    expect(harness.delivered.map(({ error }) => error?.message)).toEqual([
       expect.stringContaining(text),
       undefined,
     ]);
   });
 
   it('drops messages while 64 MiB wait', () => {
-    const bench = new Bench();
+    const harness = new ChannelHarness();
     const bytes = new Uint8Array(30 * MIB);
-    for (const version of [1, 2, 3]) bench.receive(version, { ...compressed, bytes });
-    expect(bench.delivered.map(({ version, error }) => [version, error?.message])).toEqual([
+    for (const version of [1, 2, 3]) harness.receive(version, { ...compressed, bytes });
+    expect(harness.delivered.map(({ version, error }) => [version, error?.message])).toEqual([
       [3, 'too many messages wait to be decompressed'],
     ]);
   });
 });
 
 it('a closed channel discards the results of its jobs', () => {
-  const bench = new Bench();
-  bench.send(1, 5000);
-  bench.receive(1, { codec: 'zstd', plainLength: 5000 });
-  bench.channel.close();
-  bench.finish(100);
-  bench.finish(5000);
-  expect([bench.sent, bench.delivered, bench.jobs]).toEqual([[], [], []]);
+  const harness = new ChannelHarness();
+  harness.send(1, 5000);
+  harness.receive(1, { codec: 'zstd', plainLength: 5000 });
+  harness.channel.close();
+  harness.finish(100);
+  harness.finish(5000);
+  expect([harness.sent, harness.delivered, harness.jobs]).toEqual([[], [], []]);
 });

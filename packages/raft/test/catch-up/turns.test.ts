@@ -1,27 +1,27 @@
 import { cursor, type Index } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
-import { encodeFed } from '../../src/catch-up/sync-entry-payload.ts';
-import { entriesOf } from './support/engine-session.ts';
-import { type ProviderCx, Scripted } from './support/strategy.ts';
-import { codeOf, peer, World } from './support/world.ts';
+import { encodeSyncEntry } from '../../src/catch-up/sync-entry-payload.ts';
+import { createEntries } from './support/engine-session.ts';
+import { type ProviderCx, ScriptedStrategy } from './support/strategy.ts';
+import { catchErrorCode, peer, World } from './support/world.ts';
 
-const polling = (name: string, poll: (cx: ProviderCx) => 'pending' | 'again'): Scripted =>
-  new Scripted(name, { provider: { poll } });
+const polling = (name: string, poll: (cx: ProviderCx) => 'pending' | 'again'): ScriptedStrategy =>
+  new ScriptedStrategy(name, { provider: { poll } });
 
 describe('a background task', () => {
-  const setup = (): { world: World; sync: Scripted; told: string[] } => {
-    const told: string[] = [];
-    const sync = new Scripted('a', {
+  const setup = (): { world: World; sync: ScriptedStrategy; reported: string[] } => {
+    const reported: string[] = [];
+    const sync = new ScriptedStrategy('a', {
       session: {
         completed: (tag, outcome) =>
-          told.push(
+          reported.push(
             `${tag} ${outcome.ok ? String(outcome.value) : String((outcome.error as Error).message)}`,
           ),
       },
     });
     const world = new World([sync]);
     world.open();
-    return { world, sync, told };
+    return { world, sync, reported };
   };
 
   it('is logged if it rejects and the strategy has no method completed', async () => {
@@ -29,17 +29,17 @@ describe('a background task', () => {
       cx.start(async () => 1, 'good');
       cx.start(() => Promise.reject(new Error('planted')), 'bad');
     };
-    const world = new World([new Scripted('a', { createProvider: start, createSession: start })]);
+    const world = new World([new ScriptedStrategy('a', { createProvider: start, createSession: start })]);
     world.open();
     await world.run();
-    expect(world.texts('warn').toSorted()).toEqual([
+    expect(world.logTexts('warn').toSorted()).toEqual([
       'a: the task bad of its provider failed: planted',
       'a: the task bad of its session failed: planted',
     ]);
   });
 
   it('is delivered in the order in which it settles, and causes a poll', async () => {
-    const { world, sync, told } = setup();
+    const { world, sync, reported } = setup();
     await world.run();
     const waits = new Map<string, (value: string) => void>();
     const start = (tag: string): void =>
@@ -51,24 +51,24 @@ describe('a background task', () => {
     expect(sync.calls.slice(-2)).toEqual(['session 1 completed', 'session 1 poll']);
     waits.get('first')?.('1');
     await world.run();
-    expect(told).toEqual(['second 2', 'first 1']);
+    expect(reported).toEqual(['second 2', 'first 1']);
   });
 
   it('that throws or rejects is delivered as an error', async () => {
-    const { world, sync, told } = setup();
+    const { world, sync, reported } = setup();
     await world.run();
     sync.cx.start(() => {
       throw new Error('at once');
     }, 'throw');
     sync.cx.start(() => Promise.reject(new Error('later')), 'reject');
     sync.cx.start((() => 5) as never, 'value');
-    expect(codeOf(() => sync.cx.start(undefined as never, 'none'))).toBe('TypeError');
+    expect(catchErrorCode(() => sync.cx.start(undefined as never, 'none'))).toBe('TypeError');
     await world.run();
-    expect([...told].sort()).toEqual(['reject later', 'throw at once', 'value 5']);
+    expect([...reported].sort()).toEqual(['reject later', 'throw at once', 'value 5']);
   });
 
   it('is aborted at the end, and its result is not delivered afterwards', async () => {
-    const { world, sync, told } = setup();
+    const { world, sync, reported } = setup();
     await world.run();
     let aborted = 0;
     let settle = (): void => {};
@@ -88,7 +88,7 @@ describe('a background task', () => {
     expect(aborted).toBe(1);
     settle();
     await world.run(1_000);
-    expect(told).toEqual([]);
+    expect(reported).toEqual([]);
     expect(sync.calls.at(-1)).toBe('session 1 close');
   });
 
@@ -109,22 +109,22 @@ describe('a background task', () => {
     world.host.sessionOver(1, 'elected');
     await world.run();
     expect(received).toEqual(['object', 'CONTEXT_REVOKED']);
-    expect(world.texts('warn')[0]).toContain('a: an abort listener of a session that has ended threw');
+    expect(world.logTexts('warn')[0]).toContain('a: an abort listener of a session that has ended threw');
   });
 
   it('is limited while its results are undelivered', async () => {
-    const { world, sync, told } = setup();
+    const { world, sync, reported } = setup();
     await world.run();
     let settle = (): void => {};
     const wait = new Promise<void>((resolve) => {
       settle = resolve;
     });
     for (let i = 0; i < 64; i++) sync.cx.start(() => wait, `${i}`);
-    expect(codeOf(() => sync.cx.start(() => wait, 'more'))).toBe('SYNC_REFUSED');
+    expect(catchErrorCode(() => sync.cx.start(() => wait, 'more'))).toBe('SYNC_REFUSED');
     settle();
     await world.run();
-    expect(told).toHaveLength(64);
-    expect(codeOf(() => sync.cx.start(() => wait, 'more'))).toBe('nothing');
+    expect(reported).toHaveLength(64);
+    expect(catchErrorCode(() => sync.cx.start(() => wait, 'more'))).toBe('nothing');
   });
 
   it('may use the context, which is revoked after the end', async () => {
@@ -137,10 +137,11 @@ describe('a background task', () => {
       go = resolve;
     });
     cx.start(async () => {
-      codes.push(codeOf(() => cx.append(entriesOf(3, [1]), () => {})));
+      codes.push(catchErrorCode(() => cx.append(createEntries(3, [1]), () => {})));
       await wait;
-      for (let i = 0; i < 3; i++) codes.push(codeOf(() => cx.append(entriesOf(4, [2]), () => {})));
-      cx.append(entriesOf(4, [2]), () => {});
+      for (let i = 0; i < 3; i++)
+        codes.push(catchErrorCode(() => cx.append(createEntries(4, [2]), () => {})));
+      cx.append(createEntries(4, [2]), () => {});
     }, 'append');
     world.host.sessionOver(1, 'replication');
     go();
@@ -151,7 +152,9 @@ describe('a background task', () => {
 
   it('that ends the session during a context call is not called re-entrantly', async () => {
     const order: string[] = [];
-    const sync: Scripted = new Scripted('a', { session: { close: () => order.push('close') } });
+    const sync: ScriptedStrategy = new ScriptedStrategy('a', {
+      session: { close: () => order.push('close') },
+    });
     const world = new World([sync]);
     const engineSession = world.open();
     await world.run();
@@ -192,13 +195,13 @@ describe('wakeAfter', () => {
   });
 
   it.each([-1, Number.NaN, Number.POSITIVE_INFINITY, 'x' as never])('refuses %s', (ms) => {
-    const sync = new Scripted('a');
+    const sync = new ScriptedStrategy('a');
     new World([sync]);
-    expect(codeOf(() => sync.providerCx?.wakeAfter(ms))).toBe('RangeError');
+    expect(catchErrorCode(() => sync.providerCx?.wakeAfter(ms))).toBe('RangeError');
   });
 
   it('may be called any number of times, with any delay, and ends with its owner', async () => {
-    const sync = new Scripted('a');
+    const sync = new ScriptedStrategy('a');
     const world = new World([sync]);
     world.open();
     await world.run();
@@ -235,7 +238,7 @@ describe('a turn', () => {
       polls.busy = (polls.busy ?? 0) + 1;
       return 'again';
     });
-    const other = new Scripted('other', {
+    const other = new ScriptedStrategy('other', {
       provider: {
         poll: () => {
           polls.other = (polls.other ?? 0) + 1;
@@ -264,13 +267,13 @@ describe('a turn', () => {
 
   it('delivers no more callbacks after its time limit, and the rest in the next turn', () => {
     let now = 0;
-    const told: number[] = [];
+    const reported: number[] = [];
     const receive = (): boolean => {
-      told.push(now);
+      reported.push(now);
       now += 3;
       return true;
     };
-    const world = new World([new Scripted('busy', { provider: { receive } })], {
+    const world = new World([new ScriptedStrategy('busy', { provider: { receive } })], {
       tune: (port) => {
         const { clock } = port.platform;
         port.platform = { ...port.platform, clock: { ...clock, now: () => now, setTimer: clock.setTimer } };
@@ -280,13 +283,13 @@ describe('a turn', () => {
     const bytes = new TextEncoder().encode('1:x');
     for (let i = 0; i < 4; i++) world.host.received(peer('n2'), { strategy: 'busy', version: 1, bytes });
     world.turn();
-    expect(told).toEqual([0, 3]);
+    expect(reported).toEqual([0, 3]);
     world.turn();
-    expect(told).toEqual([0, 3, 6, 9]);
+    expect(reported).toEqual([0, 3, 6, 9]);
   });
 
   it('delivers callbacks in order, and then polls', async () => {
-    const sync = new Scripted('a', {
+    const sync = new ScriptedStrategy('a', {
       provider: { committed: () => {}, poll: () => 'pending', receive: () => true },
     });
     const world = new World([sync]);
@@ -329,7 +332,7 @@ describe('calls into strategies', () => {
         version: 1,
         bytes: new TextEncoder().encode('nonsense'),
       });
-      world.host.fed(encodeFed('a', new Uint8Array(1)), cursor(1, 2));
+      world.host.onSyncEntryApplied(encodeSyncEntry('a', new Uint8Array(1)), cursor(1, 2));
       world.host.safeToPrune();
       world.host.sessionMoved();
       world.host.buffered(cursor(1, 2), 1, 1);
@@ -359,8 +362,8 @@ describe('calls into strategies', () => {
       },
       session: { receive: upset, buffer: upset, unreadable: upset },
     };
-    const first = new Scripted('a', script, stack);
-    const second = new Scripted('b', script, stack);
+    const first = new ScriptedStrategy('a', script, stack);
+    const second = new ScriptedStrategy('b', script, stack);
     const world: World = new World([first, second]);
     world.bond('n2');
     const engineSession = world.open();
@@ -383,7 +386,7 @@ describe('calls into strategies', () => {
 
   it('yield to the group, however much work one causes in another', () => {
     let commits = 0;
-    const sync: Scripted = new Scripted('a', {
+    const sync: ScriptedStrategy = new ScriptedStrategy('a', {
       provider: {
         committed: () => {
           commits += 1;
@@ -401,13 +404,13 @@ describe('calls into strategies', () => {
 
   it('yield to the group, however quickly a session’s requests are answered', () => {
     let polls = 0;
-    const sync: Scripted = new Scripted('a', {
+    const sync: ScriptedStrategy = new ScriptedStrategy('a', {
       session: {
         poll: (cx) => {
           polls += 1;
           // Appends of existing entries complete immediately. Stop after a hundred polls, in case the sync host does not wait for the
           // next event loop turn.
-          if (polls < 100) cx.append(entriesOf(2, [1]), () => {});
+          if (polls < 100) cx.append(createEntries(2, [1]), () => {});
           return 'pending';
         },
       },
@@ -423,11 +426,11 @@ describe('calls into strategies', () => {
 
   it('end when the group is closed from within one', async () => {
     const order: string[] = [];
-    const sync: Scripted = new Scripted('a', {
+    const sync: ScriptedStrategy = new ScriptedStrategy('a', {
       provider: {
         committed: (_, cx) => {
           world.host.close();
-          order.push(codeOf(() => cx.committed));
+          order.push(catchErrorCode(() => cx.committed));
         },
         close: () => order.push('close'),
       },

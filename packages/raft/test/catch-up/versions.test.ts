@@ -1,17 +1,17 @@
 import { textCodec } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
-import { Scripted } from './support/strategy.ts';
-import { codeOf, peer, World } from './support/world.ts';
+import { ScriptedStrategy } from './support/strategy.ts';
+import { catchErrorCode, peer, World } from './support/world.ts';
 
 const RANGE = { min: 2, max: 4 };
-const offerOf = (min: number, max: number, strategy = 'replay') => [{ strategy, min, max }];
+const createOffer = (min: number, max: number, strategy = 'replay') => [{ strategy, min, max }];
 
 function setup(): {
   world: World;
-  sync: Scripted;
+  sync: ScriptedStrategy;
   send: (name: string, text?: string) => boolean | undefined;
 } {
-  const sync = new Scripted('replay', { versions: RANGE });
+  const sync = new ScriptedStrategy('replay', { versions: RANGE });
   const world = new World([sync]);
   return { world, sync, send: (name, text = 'hi') => sync.providerCx?.sendTo(peer(name), text) };
 }
@@ -32,17 +32,17 @@ describe('wire versions', () => {
     [2, 2, 2],
   ])('%i to %i of a peer: the highest common version is used, %i', (min, max, version) => {
     const { world, send } = setup();
-    world.bond('n2', offerOf(min, max));
+    world.bond('n2', createOffer(min, max));
     expect(send('n2')).toBe(true);
     const bytes = textCodec.encode(`${version}:hi`);
     expect(world.sent).toEqual([{ to: 'n2', envelope: { strategy: 'replay', version, bytes } }]);
   });
 
   it.each([
-    ['older', offerOf(1, 1), 'warn'],
-    ['newer', offerOf(5, 6), 'warn'],
-    ['of another strategy', offerOf(2, 4, 'other'), 'info'],
-    ['invalid', offerOf(4, 2), 'info'],
+    ['older', createOffer(1, 1), 'warn'],
+    ['newer', createOffer(5, 6), 'warn'],
+    ['of another strategy', createOffer(2, 4, 'other'), 'info'],
+    ['invalid', createOffer(4, 2), 'info'],
     ['none', [], 'info'],
   ])('that are %s are not used, and are logged once per bond', (_, offers, level) => {
     const { world, send } = setup();
@@ -54,7 +54,7 @@ describe('wire versions', () => {
       level === 'warn'
         ? /^replay: n2 supports .*, but this node supports 2 to 4/
         : /^n2 does not serve .* replay/;
-    expect(world.texts(level)).toEqual([expect.stringMatching(text)]);
+    expect(world.logTexts(level)).toEqual([expect.stringMatching(text)]);
   });
 
   it('are requested once per election timeout while unknown', async () => {
@@ -69,16 +69,16 @@ describe('wire versions', () => {
     await world.run(1);
     send('n2');
     expect(world.offers.filter(({ ask }) => ask)).toHaveLength(2);
-    world.host.offered(peer('n2'), offerOf(1, 3), false);
+    world.host.offered(peer('n2'), createOffer(1, 3), false);
     expect(send('n2')).toBe(true);
   });
 
   it('are sent in reply only on request', () => {
     const { world } = setup();
     world.bond('n2');
-    world.host.offered(peer('n2'), offerOf(1, 3), false);
+    world.host.offered(peer('n2'), createOffer(1, 3), false);
     expect(world.offers).toHaveLength(1);
-    world.host.offered(peer('n2'), offerOf(1, 3), true);
+    world.host.offered(peer('n2'), createOffer(1, 3), true);
     expect(world.offers.at(-1)).toEqual({
       to: 'n2',
       offers: [{ strategy: 'replay', ...RANGE, signature: 'test/replay/1' }],
@@ -88,10 +88,10 @@ describe('wire versions', () => {
 
   it('are forgotten with the bond', () => {
     const { world, send } = setup();
-    world.bond('n2', offerOf(2, 2));
+    world.bond('n2', createOffer(2, 2));
     world.unbond('n2');
     expect(send('n2')).toBe(false);
-    world.host.offered(peer('n2'), offerOf(2, 2), true);
+    world.host.offered(peer('n2'), createOffer(2, 2), true);
     expect(send('n2')).toBe(false);
     world.bond('n2');
     expect(send('n2')).toBe(false);
@@ -100,9 +100,9 @@ describe('wire versions', () => {
 
   it('differ between the receivers of a broadcast', () => {
     const { world, sync } = setup();
-    world.bond('n2', offerOf(2, 2));
-    world.bond('n3', offerOf(1, 9));
-    world.bond('n4', offerOf(9, 9));
+    world.bond('n2', createOffer(2, 2));
+    world.bond('n3', createOffer(1, 9));
+    world.bond('n4', createOffer(9, 9));
     world.bond('n5');
     expect(sync.providerCx?.broadcast('hi')).toEqual(['n2', 'n3']);
     expect(world.sent.map(({ to, envelope }) => [to, textCodec.decode(envelope.bytes)])).toEqual([
@@ -116,13 +116,13 @@ describe('sending', () => {
   it('returns false without a bond or buffer space', () => {
     const { world, send } = setup();
     expect(send('n2')).toBe(false);
-    world.bond('n2', offerOf(2, 2));
-    world.room = false;
+    world.bond('n2', createOffer(2, 2));
+    world.hasCapacity = false;
     expect(send('n2')).toBe(false);
   });
 
   it('may succeed at the next poll, after bonds, versions or buffer space have changed', async () => {
-    const polled = new Scripted('polled', { provider: { poll: () => 'pending' } });
+    const polled = new ScriptedStrategy('polled', { provider: { poll: () => 'pending' } });
     const other = new World([polled]);
     for (const event of [
       () => other.bond('n2'),
@@ -140,9 +140,9 @@ describe('sending', () => {
 
   it('refuses a message that is too long', () => {
     const { world, send } = setup();
-    world.bond('n2', offerOf(2, 2));
+    world.bond('n2', createOffer(2, 2));
     expect(send('n2', 'x'.repeat(998))).toBe(true);
-    expect(codeOf(() => send('n2', 'x'.repeat(999)))).toBe('RangeError');
+    expect(catchErrorCode(() => send('n2', 'x'.repeat(999)))).toBe('RangeError');
   });
 });
 
@@ -155,8 +155,8 @@ describe('an incoming message', () => {
 
   it('goes to the provider, and to the session of the same strategy if it is handed back', async () => {
     const got: string[] = [];
-    const take = (name: string): Scripted =>
-      new Scripted(name, {
+    const take = (name: string): ScriptedStrategy =>
+      new ScriptedStrategy(name, {
         provider: {
           receive: (text, sender) => {
             got.push(`${name} provider ${text} of ${sender}`);
@@ -201,18 +201,20 @@ describe('an incoming message', () => {
     await world.run();
     expect(sync.count('provider receive')).toBe(0);
     expect(world.host.status().totals.dropped).toBe(50);
-    expect(world.texts('warn')).toHaveLength(1);
-    expect(world.texts('warn')[0]).toContain('n2');
-    expect(world.texts('warn')[0]).not.toContain('\u001b');
+    expect(world.logTexts('warn')).toHaveLength(1);
+    expect(world.logTexts('warn')[0]).toContain('n2');
+    expect(world.logTexts('warn')[0]).not.toContain('\u001b');
     await world.run(10_000);
     world.host.received(peer('n2'), envelope);
     await world.run();
-    expect(world.texts('warn')[1]).toContain('(repeated 49 times since the last warning)');
+    expect(world.logTexts('warn')[1]).toContain('(repeated 49 times since the last warning)');
   });
 
   it('is reported to the session if it is unreadable', async () => {
     const reported: string[] = [];
-    const sync = new Scripted('replay', { session: { unreadable: (sender) => reported.push(sender) } });
+    const sync = new ScriptedStrategy('replay', {
+      session: { unreadable: (sender) => reported.push(sender) },
+    });
     const world = new World([sync]);
     world.bond('n2');
     world.open();
@@ -231,6 +233,6 @@ describe('an incoming message', () => {
     await world.run();
     expect(sync.count('provider receive')).toBe(7);
     expect(world.host.status().totals.dropped).toBe(13);
-    expect(world.texts('warn')[0]).toBe('replay: dropped a message from n2: too many are queued');
+    expect(world.logTexts('warn')[0]).toBe('replay: dropped a message from n2: too many are queued');
   });
 });

@@ -9,12 +9,12 @@ import {
 } from '@smalti/core';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { Agreement, verdictOf } from '../../src/checkpoints/agreement.ts';
+import { Agreement, tallyReports } from '../../src/checkpoints/agreement.ts';
 import { REQUEST_GAP_MS } from '../../src/checkpoints/marker-policy.ts';
-import { BLANK } from '../../src/context/context.ts';
-import { configuration, key, namesOf } from '../engine/support/members.ts';
+import { UNINITIALIZED_CONSENSUS } from '../../src/context/context.ts';
+import { configuration, key, nodeNames } from '../engine/support/members.ts';
 
-const NAMES = namesOf(7);
+const NAMES = nodeNames(7);
 const ROOTS = ['x', 'y', 'z'] as ChunkName[];
 const subset = fc.subarray(NAMES);
 const configurations = fc
@@ -30,12 +30,12 @@ const reported = fc
 
 type Reports = Map<MemberKey, ChunkName>;
 
-function mapOf(list: readonly (readonly [MemberKey, ChunkName | null])[]): Reports {
+function toReportMap(list: readonly (readonly [MemberKey, ChunkName | null])[]): Reports {
   return new Map(list.flatMap(([of, root]) => (root === null ? [] : [[of, root] as const])));
 }
 
 /** Returns whether a majority of the names satisfies `yes`. This reference implementation simply counts them. */
-function most(names: readonly string[], yes: (of: MemberKey) => boolean): boolean {
+function holdsForMajority(names: readonly string[], yes: (of: MemberKey) => boolean): boolean {
   return names.length === 0 || names.filter((name) => yes(key(name))).length * 2 > names.length;
 }
 
@@ -43,11 +43,11 @@ describe('the verdict on reports', () => {
   it('is a root exactly if a majority of each configuration reported it, regardless of leader and learners', () => {
     void fc.assert(
       fc.property(configurations, reported, ({ voters, outgoing, of }, list) => {
-        const reports = mapOf(list);
-        const verdict = verdictOf(of, reports);
+        const reports = toReportMap(list);
+        const verdict = tallyReports(of, reports);
         const winners = ROOTS.filter((root) => {
           const yes = (member: MemberKey): boolean => reports.get(member) === root;
-          return most(voters, yes) && most(outgoing, yes);
+          return holdsForMajority(voters, yes) && holdsForMajority(outgoing, yes);
         });
         expect(winners.length).toBeLessThanOrEqual(1);
         expect(verdict.type === 'agreed' ? [verdict.root] : []).toEqual(winners);
@@ -58,13 +58,13 @@ describe('the verdict on reports', () => {
   it('is a dispute exactly if no further reports can produce a root', () => {
     void fc.assert(
       fc.property(configurations, reported, ({ of }, list) => {
-        const reports = mapOf(list);
-        const now = verdictOf(of, reports);
+        const reports = toReportMap(list);
+        const now = tallyReports(of, reports);
         if (now.type === 'agreed') return;
         // The best case for a root hash is that every member that has not reported yet will report that hash.
         const possible = [...ROOTS, 'never seen' as ChunkName].some((root) => {
           const all = new Map(list.map(([member, was]) => [member, was ?? root]));
-          return verdictOf(of, all).type === 'agreed';
+          return tallyReports(of, all).type === 'agreed';
         });
         expect(now.type).toBe(possible ? 'pending' : 'disputed');
       }),
@@ -74,10 +74,10 @@ describe('the verdict on reports', () => {
   it('does not change with further reports', () => {
     void fc.assert(
       fc.property(configurations, reported, reported, ({ of }, list, more) => {
-        const reports = mapOf(list);
-        const later = new Map([...mapOf(more), ...reports]);
-        const now = verdictOf(of, reports);
-        if (now.type !== 'pending') expect(verdictOf(of, later)).toEqual(now);
+        const reports = toReportMap(list);
+        const later = new Map([...toReportMap(more), ...reports]);
+        const now = tallyReports(of, reports);
+        if (now.type !== 'pending') expect(tallyReports(of, later)).toEqual(now);
       }),
     );
   });
@@ -90,7 +90,7 @@ describe('the verdict on reports', () => {
       [key('b'), y],
       [key('c'), y],
     ]);
-    expect(verdictOf(of, reports)).toEqual({ type: 'agreed', root: y });
+    expect(tallyReports(of, reports)).toEqual({ type: 'agreed', root: y });
   });
 });
 
@@ -101,7 +101,7 @@ it('H40: a leader counts reports by the configuration at the marker, not by the 
   const roots: Reports = new Map([[key('a'), x]]);
   const outcomes: unknown[] = [];
   const context = {
-    consensus: { ...BLANK, leads: true, term },
+    consensus: { ...UNINITIALIZED_CONSENSUS, leads: true, term },
     applied: () => ({ index: 9 as Index, term }),
     propose: (drafts: readonly EntryDraft[]) => {
       outcomes.push(...drafts.map(({ payload }) => payload));
@@ -110,8 +110,8 @@ it('H40: a leader counts reports by the configuration at the marker, not by the 
   };
   const agreement = new Agreement(
     { abandonMs: 1e9 } as never,
-    () => ({ open, configuration: configuration(['a']) }) as never,
-    { of: () => roots, get: () => undefined, present: () => null } as never,
+    () => ({ openMarker: open, configuration: configuration(['a']) }) as never,
+    { rootsAt: () => roots, get: () => undefined, getCurrent: () => null } as never,
     context,
     () => false,
     () => 0,
@@ -127,10 +127,10 @@ it('a leader spaces out requested markers', () => {
   const term = 2 as Term;
   const configurationNow = configuration(['a']);
   const log = {
-    open: null,
+    openMarker: null,
     markerIndex: 5,
     markerTime: 0,
-    newsAt: 5,
+    lastChangeIndex: 5,
     bytes: 0,
     entries: 0,
     configuration: configurationNow,
@@ -141,12 +141,12 @@ it('a leader spaces out requested markers', () => {
     everyEntries: 1e9,
     everyMs: 1e9,
     fullEveryMs: 1e9,
-    scaled: { bytes: false, entries: false },
+    scalesWithState: { bytes: false, entries: false },
     abandonMs: 1e9,
     format: DEFAULT_CHECKPOINT_FORMAT,
   };
   const context = {
-    consensus: { ...BLANK, leads: true, term },
+    consensus: { ...UNINITIALIZED_CONSENSUS, leads: true, term },
     applied: () => ({ index: last as Index, term }),
     propose: () => {
       last += 1;
@@ -154,7 +154,7 @@ it('a leader spaces out requested markers', () => {
       return [{ index: last, term }] as never;
     },
   };
-  const reports = { wanted: 99, get: () => ({ format: DEFAULT_CHECKPOINT_FORMAT.version }) };
+  const reports = { wantedIndex: 99, get: () => ({ format: DEFAULT_CHECKPOINT_FORMAT.version }) };
   const agreement = new Agreement(
     rules,
     () => log as never,

@@ -8,21 +8,21 @@ import {
 } from '@smalti/core';
 import { Simulation, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
-import type { Captured } from '../../src/checkpoints/capture.ts';
-import { Applying, Script } from '../machine/support/applier-harness.ts';
+import type { CapturedState } from '../../src/checkpoints/capture.ts';
+import { ApplierHarness, ScriptedLog } from '../machine/support/applier-harness.ts';
 
-function rootOf({ checkpoint }: Captured, stepBytes = 64 * 1024): ChunkName {
-  const cutter = new CheckpointCutter(checkpoint);
-  while (cutter.result === null) cutter.step(stepBytes);
-  return cutter.result.name;
+function computeRoot({ checkpoint }: CapturedState, stepBytes = 64 * 1024): ChunkName {
+  const chunker = new CheckpointCutter(checkpoint);
+  while (chunker.result === null) chunker.step(stepBytes);
+  return chunker.result.name;
 }
 
 /** Returns a script with many commands from several sessions, a checkpoint marker entry, and more commands. */
-function scripted(before: number, after: number): { script: Script; marker: Index } {
-  const script = new Script(simHasher);
-  for (let i = 0; i < before; i++) script.say(`word ${i}`, 1 + (i % 7));
-  const { index } = script.mark();
-  for (let i = 0; i < after; i++) script.say(`late ${i}`, 1 + (i % 9));
+function scripted(before: number, after: number): { script: ScriptedLog; marker: Index } {
+  const script = new ScriptedLog(simHasher);
+  for (let i = 0; i < before; i++) script.addCommand(`word ${i}`, 1 + (i % 7));
+  const { index } = script.addMarker();
+  for (let i = 0; i < after; i++) script.addCommand(`late ${i}`, 1 + (i % 9));
   return { script, marker: index };
 }
 
@@ -32,14 +32,14 @@ describe('a captured state', () => {
     const { script, marker } = scripted(500, 300);
     const names: ChunkName[] = [];
     for (const batch of [1, 7, 64, 10_000]) {
-      const one = await new Applying(script, { sim, batch }).run(sim);
+      const one = await new ApplierHarness(script, { sim, batch }).run(sim);
       expect(one.markers.map(({ at }) => at.index)).toEqual([marker]);
-      names.push(rootOf(one.captured, batch * 100));
+      names.push(computeRoot(one.captured, batch * 100));
       one.captured.release();
       expect(one.machine.snapshotsAlive).toBe(0);
     }
-    const early = await new Applying(script, { sim }).run(sim, marker);
-    names.push(rootOf(early.captured));
+    const early = await new ApplierHarness(script, { sim }).run(sim, marker);
+    names.push(computeRoot(early.captured));
     expect(new Set(names).size).toBe(1);
   });
 
@@ -51,25 +51,25 @@ describe('a captured state', () => {
       ['b', 1],
       ['a', 2],
     ] as const) {
-      const script = new Script(simHasher);
-      script.say(word, session);
-      script.mark();
-      names.add(rootOf((await new Applying(script, { sim }).run(sim)).captured));
+      const script = new ScriptedLog(simHasher);
+      script.addCommand(word, session);
+      script.addMarker();
+      names.add(computeRoot((await new ApplierHarness(script, { sim }).run(sim)).captured));
     }
-    const later = new Script(simHasher);
-    later.say('a');
+    const later = new ScriptedLog(simHasher);
+    later.addCommand('a');
     later.add(EntryKind.empty, new Uint8Array(0));
-    later.mark();
-    names.add(rootOf((await new Applying(later, { sim }).run(sim)).captured));
+    later.addMarker();
+    names.add(computeRoot((await new ApplierHarness(later, { sim }).run(sim)).captured));
     expect(names.size).toBe(4);
   });
 
   it('names cluster, group, machine, time and the configuration in force', async () => {
     const sim = new Simulation();
     const { script, marker } = scripted(3, 0);
-    const { captured } = await new Applying(script, { sim }).run(sim);
+    const { captured } = await new ApplierHarness(script, { sim }).run(sim);
     const { header, sections } = captured.checkpoint;
-    const { genesis, entry } = script.born;
+    const { genesis, entry } = script.genesisEntry;
     expect(captured.at).toEqual({ index: marker, term: 2 });
     expect(header).toEqual({
       format: decodeMarker(script.entries[marker - 1]?.frame.subarray(36) as Uint8Array).format,
@@ -89,12 +89,12 @@ describe('a captured state', () => {
   it('is taken without reading an item, and is unaffected by 10,000 later commands', async () => {
     const sim = new Simulation();
     const { script, marker } = scripted(2_000, 10_000);
-    const now = await new Applying(script, { sim }).run(sim, marker);
+    const now = await new ApplierHarness(script, { sim }).run(sim, marker);
     expect(now.machine.itemsRead).toBe(0);
-    const root = rootOf(now.captured);
-    const later = await new Applying(script, { sim }).run(sim);
+    const root = computeRoot(now.captured);
+    const later = await new ApplierHarness(script, { sim }).run(sim);
     expect(later.machine.itemsRead).toBe(0);
-    expect(later.machine.said).toHaveLength(12_000);
-    expect(rootOf(later.captured)).toBe(root);
+    expect(later.machine.items).toHaveLength(12_000);
+    expect(computeRoot(later.captured)).toBe(root);
   });
 });

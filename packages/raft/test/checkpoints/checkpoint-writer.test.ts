@@ -14,8 +14,8 @@ import {
 import { Simulation } from '@smalti/simulator';
 import { MemorySnapshotStore } from '@smalti/storage-memory';
 import { describe, expect, it } from 'vitest';
-import type { Captured } from '../../src/checkpoints/capture.ts';
-import { Cutting } from '../../src/checkpoints/checkpoint-writer.ts';
+import type { CapturedState } from '../../src/checkpoints/capture.ts';
+import { CheckpointWriter } from '../../src/checkpoints/checkpoint-writer.ts';
 
 const MIB = 1024 * 1024;
 const FULL_EVERY_MS = 1_000_000;
@@ -24,7 +24,7 @@ function at(index: number): Cursor {
   return { index, term: 1 } as Cursor;
 }
 
-function bench({
+function createHarness({
   bytesPerSecond = 64 * MIB,
   capacity = Number.POSITIVE_INFINITY,
   pacer = undefined as Pacer | undefined,
@@ -32,19 +32,19 @@ function bench({
   const sim = new Simulation();
   const { ports } = sim.node('n');
   /** The time spent within one event, which is the cost of reading items. */
-  const spent = { ms: 0, most: 0 };
+  const spent = { ms: 0, peak: 0 };
   const clock: Clock = {
     now: () => ports.clock.now() + spent.ms,
     wallNow: () => ports.clock.wallNow(),
     setTimer: (delayMs, fire) => ports.clock.setTimer(delayMs, fire),
   };
   const store = new MemorySnapshotStore({ ...ports, capacity });
-  const under = { puts: 0, most: 0, bytes: 0, released: 0, memory: new Set<ArrayBufferLike>() };
+  const under = { puts: 0, peak: 0, bytes: 0, released: 0, memory: new Set<ArrayBufferLike>() };
   const watched: typeof store = Object.create(store, {
     put: {
       value: (chunks: ReadonlyMap<ChunkName, Uint8Array>, done: (error: SmaltiError | null) => void) => {
         under.puts += 1;
-        under.most = Math.max(under.most, under.puts);
+        under.peak = Math.max(under.peak, under.puts);
         for (const { buffer } of chunks.values()) under.memory.add(buffer);
         under.bytes = Math.max(
           under.bytes,
@@ -60,8 +60,13 @@ function bench({
     lease: { value: (root: ChunkName | null, until: number) => store.lease(root, until) },
     commit: { value: (...args: Parameters<typeof store.commit>) => store.commit(...args) },
   });
-  const seen = { cut: [] as number[], gaveUp: [] as string[], notes: [] as string[], faults: [] as string[] };
-  const cutting = new Cutting({
+  const seen = {
+    stored: [] as number[],
+    failed: [] as string[],
+    notes: [] as string[],
+    faults: [] as string[],
+  };
+  const writer = new CheckpointWriter({
     context: {
       platform: { ...ports, clock, scheduler: { ...ports.scheduler, pacer }, meter: silentMeter } as never,
       note: (_, text) => seen.notes.push(text),
@@ -73,10 +78,14 @@ function bench({
     bytesPerSecond,
     fullEveryMs: FULL_EVERY_MS,
     isAgreed: () => false,
-    cut: ({ anchor }) => seen.cut.push(anchor.index),
-    gaveUp: (_, why) => seen.gaveUp.push(why),
+    onStored: ({ anchor }) => seen.stored.push(anchor.index),
+    onFailed: (_, why) => seen.failed.push(why),
   });
-  const captured = (index: number, bytes: number, itemMs: (at: number) => number = () => 0): Captured => {
+  const captured = (
+    index: number,
+    bytes: number,
+    itemMs: (at: number) => number = () => 0,
+  ): CapturedState => {
     const length = Math.ceil(bytes / 1024);
     const items = (from: number, to: number): readonly SnapshotItem[] => {
       for (let i = from; i < to; i++) spent.ms += itemMs(i);
@@ -98,32 +107,32 @@ function bench({
     const checkpoint = { header, sections, hasher: ports.hasher };
     return { at: at(index), checkpoint, release: () => (under.released += 1) };
   };
-  const take = (of: Captured): void => {
-    cutting.take(of);
-    cutting.startNext();
+  const take = (of: CapturedState): void => {
+    writer.enqueue(of);
+    writer.startNext();
   };
-  return { sim, store, cutting, captured, take, seen, under, spent };
+  return { sim, store, writer, captured, take, seen, under, spent };
 }
 
 describe('chunking', () => {
   it('follows its rate limit, and releases the captured state', async () => {
-    const { sim, cutting, captured, take, seen, under } = bench({ bytesPerSecond: MIB / 2 });
+    const { sim, writer, captured, take, seen, under } = createHarness({ bytesPerSecond: MIB / 2 });
     take(captured(5, 2 * MIB));
     await sim.runFor(3_500);
-    expect(seen.cut).toEqual([]);
-    expect(cutting.progress?.bytes).toBeGreaterThan(1.5 * MIB);
-    expect(cutting.progress?.bytes).toBeLessThan(2 * MIB);
+    expect(seen.stored).toEqual([]);
+    expect(writer.progress?.bytes).toBeGreaterThan(1.5 * MIB);
+    expect(writer.progress?.bytes).toBeLessThan(2 * MIB);
     await sim.runFor(1_500);
-    expect(seen.cut).toEqual([5]);
-    expect([cutting.progress, under.released]).toEqual([null, 1]);
+    expect(seen.stored).toEqual([5]);
+    expect([writer.progress, under.released]).toEqual([null, 1]);
   });
 
   it('H20: writes one batch of chunks at a time, and has two in memory', async () => {
-    const { sim, captured, take, seen, under } = bench();
+    const { sim, captured, take, seen, under } = createHarness();
     take(captured(5, 4 * MIB));
     await sim.runFor(10_000);
-    expect(seen.cut).toEqual([5]);
-    expect(under.most).toBe(1);
+    expect(seen.stored).toEqual([5]);
+    expect(under.peak).toBe(1);
     expect(under.bytes).toBeLessThanOrEqual(1.1 * MIB);
     expect(under.bytes).toBeGreaterThan(MIB / 2);
     // The batches alternate between two sets of buffers.
@@ -132,43 +141,43 @@ describe('chunking', () => {
   });
 
   it('releases the current and the waiting state when memory is short', async () => {
-    const { sim, cutting, captured, take, seen, under } = bench({ bytesPerSecond: MIB });
+    const { sim, writer, captured, take, seen, under } = createHarness({ bytesPerSecond: MIB });
     take(captured(5, 8 * MIB));
     take(captured(6, 8 * MIB));
     await sim.runFor(100);
-    cutting.spare('no memory');
-    expect([seen.gaveUp, under.released]).toEqual([['no memory', 'no memory'], 2]);
-    cutting.spare('no memory');
+    writer.freeMemory('no memory');
+    expect([seen.failed, under.released]).toEqual([['no memory', 'no memory'], 2]);
+    writer.freeMemory('no memory');
     await sim.runFor(10_000);
     take(captured(7, MIB));
     await sim.runFor(10_000);
-    expect([seen.gaveUp.length, seen.cut]).toEqual([2, [7]]);
+    expect([seen.failed.length, seen.stored]).toEqual([2, [7]]);
   });
 
   it('never blocks for ten milliseconds, however expensive the machine’s items are', async () => {
-    const { sim, captured, take, seen, spent } = bench();
+    const { sim, captured, take, seen, spent } = createHarness();
     // Items may become more expensive at any time.
     take(captured(5, 2 * MIB, (i) => (i < 1024 ? 0.001 : 1)));
-    let most = 0;
+    let max = 0;
     let before = spent.ms;
-    while (seen.cut.length === 0) {
+    while (seen.stored.length === 0) {
       expect(sim.step()).toBe(true);
       await sim.settle();
-      most = Math.max(most, spent.ms - before);
+      max = Math.max(max, spent.ms - before);
       before = spent.ms;
     }
     expect(spent.ms).toBeGreaterThan(1_000);
-    expect(most).toBeLessThan(10);
+    expect(max).toBeLessThan(10);
   });
 
   it('reports its time to the pacer, and pauses as long as the pacer requires', async () => {
     const slices: number[] = [];
-    const { sim, captured, take, seen, spent } = bench({
+    const { sim, captured, take, seen, spent } = createHarness({
       pacer: { worked: (ms) => slices.push(ms), waitMs: () => 3 * (slices.at(-1) ?? 0) },
     });
     const began = sim.now;
     take(captured(5, MIB, () => 1));
-    while (seen.cut.length === 0) {
+    while (seen.stored.length === 0) {
       expect(sim.step()).toBe(true);
       await sim.settle();
     }
@@ -177,51 +186,51 @@ describe('chunking', () => {
   });
 
   it('chunks one state while the newest one waits, and releases those that were replaced', async () => {
-    const { sim, cutting, captured, take, seen, under } = bench({ bytesPerSecond: MIB });
+    const { sim, writer, captured, take, seen, under } = createHarness({ bytesPerSecond: MIB });
     take(captured(5, 2 * MIB));
     take(captured(6, 1024));
     take(captured(7, 1024));
-    expect([cutting.progress?.at.index, cutting.waiting?.index, under.released]).toEqual([5, 7, 1]);
+    expect([writer.progress?.at.index, writer.waiting?.index, under.released]).toEqual([5, 7, 1]);
     await sim.runFor(5_000);
-    expect(seen.cut).toEqual([5, 7]);
+    expect(seen.stored).toEqual([5, 7]);
     expect(under.released).toBe(3);
   });
 
   it('releases cancelled states, and all states when it is closed', async () => {
-    const { sim, cutting, captured, take, seen, under } = bench({ bytesPerSecond: MIB });
+    const { sim, writer, captured, take, seen, under } = createHarness({ bytesPerSecond: MIB });
     take(captured(5, 8 * MIB));
     take(captured(6, 8 * MIB));
     await sim.runFor(100);
-    cutting.drop(at(5));
-    expect([cutting.progress?.at.index, under.released]).toEqual([6, 1]);
+    writer.cancel(at(5));
+    expect([writer.progress?.at.index, under.released]).toEqual([6, 1]);
     take(captured(7, 1024));
     await sim.runFor(100);
-    cutting.close();
+    writer.close();
     take(captured(8, 1024));
     await sim.runFor(60_000);
-    expect([seen.cut, under.released]).toEqual([[], 4]);
+    expect([seen.stored, under.released]).toEqual([[], 4]);
   });
 
   it('waits for space on a full disk, without harm', async () => {
-    const { sim, store, captured, take, seen, under } = bench({ capacity: MIB });
+    const { sim, store, captured, take, seen, under } = createHarness({ capacity: MIB });
     take(captured(5, 2 * MIB));
     await sim.runFor(60_000);
-    expect([seen.cut, seen.faults]).toEqual([[], []]);
+    expect([seen.stored, seen.faults]).toEqual([[], []]);
     expect(seen.notes).toEqual([expect.stringContaining('the disk is full')]);
     store.capacity = Number.POSITIVE_INFINITY;
     await sim.runFor(10_000);
-    expect([seen.cut, under.released]).toEqual([[5], 1]);
+    expect([seen.stored, under.released]).toEqual([[5], 1]);
   });
 
   it('keeps its stored chunks, however long it takes', async () => {
-    const { sim, captured, take, seen } = bench({ bytesPerSecond: 16 * 1024 });
+    const { sim, captured, take, seen } = createHarness({ bytesPerSecond: 16 * 1024 });
     take(captured(5, 4 * MIB));
     await sim.runFor(600_000);
-    expect([seen.cut, seen.gaveUp]).toEqual([[5], []]);
+    expect([seen.stored, seen.failed]).toEqual([[5], []]);
   });
 
   it('stops the node if the disk has failed', async () => {
-    const { sim, store, captured, take, seen, under } = bench();
+    const { sim, store, captured, take, seen, under } = createHarness();
     take(captured(5, 4 * MIB));
     await sim.runFor(10);
     store.fail();
@@ -230,31 +239,31 @@ describe('chunking', () => {
   });
 
   it('stops the node if the disk fails under a cancelled checkpoint', async () => {
-    const { sim, store, cutting, captured, take, seen, under } = bench();
+    const { sim, store, writer, captured, take, seen, under } = createHarness();
     take(captured(5, 4 * MIB));
     while (under.puts === 0) {
       expect(sim.step()).toBe(true);
       await sim.settle();
     }
-    cutting.drop(at(5));
+    writer.cancel(at(5));
     store.fail();
     await sim.runFor(1_000);
-    expect([seen.faults, seen.gaveUp]).toEqual([['STORAGE_FAILED'], []]);
+    expect([seen.faults, seen.failed]).toEqual([['STORAGE_FAILED'], []]);
   });
 
   it('restarts if its chunks were collected, as happens after a long suspension of the process', async () => {
-    const { sim, store, captured, take, seen } = bench({ bytesPerSecond: MIB });
+    const { sim, store, captured, take, seen } = createHarness({ bytesPerSecond: MIB });
     take(captured(5, 4 * MIB));
     await sim.runFor(2_000);
     expect(store.data.parts.size).toBeGreaterThan(0);
     store.data.parts.clear();
     await sim.runFor(10_000);
-    expect(seen.cut).toEqual([5]);
+    expect(seen.stored).toEqual([5]);
     expect(store.manifests()).toHaveLength(1);
   });
 
   it('leaves a checkpoint alone that is agreed on and was installed meanwhile', async () => {
-    const { sim, store, captured, take, seen } = bench();
+    const { sim, store, captured, take, seen } = createHarness();
     take(captured(4, 1024));
     await sim.runFor(100);
     const [other] = store.manifests();
@@ -263,12 +272,12 @@ describe('chunking', () => {
     store.commit(installed, () => {});
     take(captured(5, MIB));
     await sim.runFor(1_000);
-    expect(seen.cut).toEqual([4, 5]);
+    expect(seen.stored).toEqual([4, 5]);
     expect(store.manifests()).toEqual([other, installed]);
   });
 
   it('fails only the checkpoint if the state cannot be read', async () => {
-    const { sim, captured, take, seen, under } = bench();
+    const { sim, captured, take, seen, under } = createHarness();
     const bad = captured(5, 1024);
     const items = (): never => {
       throw new Error('no items today');
@@ -276,11 +285,11 @@ describe('chunking', () => {
     const sections = new Map([['machine', { length: 1, items }]]);
     take({ ...bad, checkpoint: { ...bad.checkpoint, sections } });
     await sim.runFor(100);
-    expect(seen.gaveUp).toEqual([expect.stringContaining('no items today')]);
+    expect(seen.failed).toEqual([expect.stringContaining('no items today')]);
     expect([seen.faults, under.released]).toEqual([[], 1]);
     take(captured(6, 1024));
     await sim.runFor(100);
-    expect(seen.cut).toEqual([6]);
+    expect(seen.stored).toEqual([6]);
   });
 });
 
@@ -289,7 +298,7 @@ describe('incremental checkpoints', () => {
 
   /** A state with one version number per span. It counts the items that are read. */
   function state() {
-    const world = bench();
+    const world = createHarness();
     const versions = Array.from({ length: SPANS }, () => 0);
     const spans: SnapshotSpan[] = versions.map(() => ({ length: SPAN_ITEMS }));
     const corrupt = (span: number): void => {
@@ -326,11 +335,11 @@ describe('incremental checkpoints', () => {
     expect(await checkpoint(2, FULL_EVERY_MS - 1)).toBeLessThan(0.06);
     expect(await checkpoint(3, FULL_EVERY_MS)).toBeGreaterThanOrEqual(1);
     expect(await checkpoint(4, FULL_EVERY_MS + 1)).toBeLessThan(0.03);
-    expect([seen.cut, seen.notes]).toEqual([[1, 2, 3, 4], []]);
+    expect([seen.stored, seen.notes]).toEqual([[1, 2, 3, 4], []]);
   });
 
   it('report data that changed without a write, and stay off until the state is replaced', async () => {
-    const { cutting, corrupt, checkpoint, seen } = state();
+    const { writer, corrupt, checkpoint, seen } = state();
     await checkpoint(1);
     corrupt(40);
     await checkpoint(2, FULL_EVERY_MS);
@@ -338,25 +347,25 @@ describe('incremental checkpoints', () => {
       expect.stringContaining('the state at 2 has data that changed without a write'),
     ]);
     expect(await checkpoint(3, FULL_EVERY_MS)).toBe(1);
-    cutting.reset();
+    writer.reset();
     expect(await checkpoint(4, FULL_EVERY_MS)).toBe(1);
     expect(await checkpoint(5, FULL_EVERY_MS)).toBeLessThan(0.03);
   });
 
   it('include the changes of a checkpoint that was cancelled', async () => {
-    const { cutting, write, checkpoint, seen } = state();
+    const { writer, write, checkpoint, seen } = state();
     await checkpoint(1);
     write(40);
-    await checkpoint(2, 0, () => cutting.drop());
+    await checkpoint(2, 0, () => writer.cancel());
     // A pass that reads the whole state would report a difference.
     await checkpoint(3, FULL_EVERY_MS);
-    expect([seen.cut, seen.notes]).toEqual([[1, 3], []]);
+    expect([seen.stored, seen.notes]).toEqual([[1, 3], []]);
   });
 
   it('reuse no chunks of a checkpoint that was abandoned', async () => {
-    const { cutting, checkpoint, store } = state();
+    const { writer, checkpoint, store } = state();
     await checkpoint(1);
-    cutting.drop(store.manifests()[0]?.anchor);
+    writer.cancel(store.manifests()[0]?.anchor);
     expect(await checkpoint(2)).toBe(1);
   });
 
@@ -365,6 +374,6 @@ describe('incremental checkpoints', () => {
     await checkpoint(1);
     store.data.parts.clear();
     expect(await checkpoint(2)).toBeGreaterThanOrEqual(1);
-    expect([seen.cut, seen.gaveUp]).toEqual([[1, 2], []]);
+    expect([seen.stored, seen.failed]).toEqual([[1, 2], []]);
   });
 });

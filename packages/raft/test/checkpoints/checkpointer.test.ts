@@ -16,9 +16,9 @@ import { CheckpointerWorld, REPEAT_MS } from './support/checkpointer-world.ts';
 
 const MINUTE = 60_000;
 /** Bytes per second, for tests in which chunking must be slow. The rate is low so that hashing stays fast. */
-const PACE = 128 * 1024;
+const SLOW_BYTES_PER_SECOND = 128 * 1024;
 
-async function grown(size = 3, options = {}): Promise<CheckpointerWorld> {
+async function createGrownWorld(size = 3, options = {}): Promise<CheckpointerWorld> {
   const world = new CheckpointerWorld(size, { everyEntries: 10, ...options });
   await world.sim.runFor(100);
   for (let i = 0; i < 10; i++) world.command(`c${i}`);
@@ -27,7 +27,7 @@ async function grown(size = 3, options = {}): Promise<CheckpointerWorld> {
 
 describe('the checkpoints of a group', () => {
   it('are marked by the leader, agreed on, kept by all and announced', async () => {
-    const world = await grown();
+    const world = await createGrownWorld();
     await world.sim.runFor(2_000);
     const [marker] = world.markers();
     expect(world.outcomes()).toEqual([`agreed ${marker}`]);
@@ -36,8 +36,8 @@ describe('the checkpoints of a group', () => {
     expect(new Set(roots.map(String)).size).toBe(1);
     for (const node of world.nodes) {
       expect(node.announced.map(({ at }) => at.index)).toEqual([marker]);
-      expect(node.news.map(({ stage }) => stage)).toEqual(['agreed']);
-      expect([node.captures, node.alive]).toEqual([1, 0]);
+      expect(node.events.map(({ stage }) => stage)).toEqual(['agreed']);
+      expect([node.captures, node.openSnapshots]).toEqual([1, 0]);
       expect(node.checkpointer.status()).toMatchObject({ open: null, cutting: null, waiting: null });
     }
   });
@@ -45,9 +45,9 @@ describe('the checkpoints of a group', () => {
   it.each([false, true])('allow log compaction unless the log would outlast them: %s', async (logLasts) => {
     const world = new CheckpointerWorld(1, { everyEntries: 10, keepBytes: 0 });
     const node = world.at(0);
-    node.logLasts = logLasts;
+    node.isLogDurable = logLasts;
     node.begin({ everyEntries: 10, keepBytes: 0 });
-    node.safe = 1_000 as Index;
+    node.safeToPrune = 1_000 as Index;
     for (let i = 0; i < 30; i++) {
       world.command(`c${i}`);
       await world.sim.runFor(1_000);
@@ -57,31 +57,31 @@ describe('the checkpoints of a group', () => {
   });
 
   it('are recomputed, and stay agreed, on a node whose start has passed over them', async () => {
-    const world = await grown();
+    const world = await createGrownWorld();
     await world.sim.runFor(2_000);
     const node = world.at(1);
     const kept = node.store.manifests();
     node.begin({ everyEntries: 10 });
     node.advance(world.markers()[0]);
-    expect([node.captures, node.alive]).toEqual([2, 1]);
+    expect([node.captures, node.openSnapshots]).toEqual([2, 1]);
     await world.sim.runFor(2_000);
     expect(node.store.manifests()).toEqual(kept);
   });
 
   it('are agreed once, however often the log repeats the outcome', async () => {
-    const world = await grown();
+    const world = await createGrownWorld();
     await world.sim.runFor(2_000);
     const output = world.log.filter(({ kind }) => kind === EntryKind.outcome);
     world.append(output.map((entry) => ({ kind: entry.kind, payload: payloadOf(entry) })));
     await world.sim.runFor(2_000);
     for (const node of world.nodes) {
       expect(node.applied.index).toBe(world.log.length);
-      expect(node.news.map(({ stage }) => stage)).toEqual(['agreed']);
+      expect(node.events.map(({ stage }) => stage)).toEqual(['agreed']);
     }
   });
 
   it('cost nothing while nothing happens', async () => {
-    const world = await grown();
+    const world = await createGrownWorld();
     await world.sim.runFor(MINUTE);
     const { events } = world.sim;
     await world.sim.runFor(100 * MINUTE);
@@ -102,11 +102,11 @@ describe('the checkpoints of a group', () => {
   });
 
   it('are agreed however long chunking takes, while it makes progress', async () => {
-    const world = await grown(3, { cutBytesPerSecond: PACE, abandonMs: 2_000 });
+    const world = await createGrownWorld(3, { cutBytesPerSecond: SLOW_BYTES_PER_SECOND, abandonMs: 2_000 });
     world.at(2).connected = false;
     // Only the follower is slow, so the leader depends on its reports.
     world.at(0).begin({ everyEntries: 10, abandonMs: 2_000 });
-    for (const node of world.nodes) node.ballast = 10 * PACE;
+    for (const node of world.nodes) node.paddingBytes = 10 * SLOW_BYTES_PER_SECOND;
     await world.sim.runFor(9_000);
     expect(world.outcomes()).toEqual([]);
     await world.sim.runFor(3_000);
@@ -114,7 +114,7 @@ describe('the checkpoints of a group', () => {
   });
 
   it('are abandoned if a voter that is needed keeps reporting the same progress', async () => {
-    const world = await grown(3, { abandonMs: 2_000 });
+    const world = await createGrownWorld(3, { abandonMs: 2_000 });
     world.at(2).connected = false;
     world.at(1).store.capacity = 0;
     await world.sim.runFor(3_000);
@@ -123,9 +123,9 @@ describe('the checkpoints of a group', () => {
   });
 
   it('reveal corrupt data in an idle group, once in each period of fullEveryMs', async () => {
-    const world = await grown(3, { fullEveryMs: 10 * MINUTE });
+    const world = await createGrownWorld(3, { fullEveryMs: 10 * MINUTE });
     await world.sim.runFor(MINUTE);
-    world.at(1).odd = 'rot';
+    world.at(1).divergentData = 'rot';
     await world.sim.runFor(10 * MINUTE);
     expect(world.markers()).toHaveLength(2);
     expect(world.nodes.map(({ repairs }) => repairs.length > 0)).toEqual([false, true, false]);
@@ -137,7 +137,7 @@ describe('the checkpoints of a group', () => {
       const world = new CheckpointerWorld(3, { everyEntries: 4 });
       const slow = world.at(2);
       slow.begin({ everyEntries: 4, cutBytesPerSecond: 64 * 1024 });
-      for (const node of world.nodes) node.ballast = 96 * 1024;
+      for (const node of world.nodes) node.paddingBytes = 96 * 1024;
       const grow = async (): Promise<void> => {
         for (let i = 0; i < 250; i++) {
           world.command();
@@ -150,7 +150,7 @@ describe('the checkpoints of a group', () => {
       const newest = slow.store.manifests().findLast(({ agreed }) => agreed);
       expect(newest?.anchor).toEqual(slow.announced.at(-1)?.at);
       expect(slow.quarantined).toBeNull();
-      slow.odd = 'rot';
+      slow.divergentData = 'rot';
       await grow();
       expect(slow.quarantined).not.toBeNull();
     },
@@ -180,7 +180,7 @@ describe('the checkpoints of a group', () => {
 
   it('H40: follow the majority, and a leader with another root hands over and is repaired', async () => {
     const world = new CheckpointerWorld(3, { everyEntries: 10 });
-    world.at(0).odd = 'rot';
+    world.at(0).divergentData = 'rot';
     await world.sim.runFor(100);
     for (let i = 0; i < 10; i++) world.command();
     await world.sim.runFor(20_000);
@@ -189,7 +189,7 @@ describe('the checkpoints of a group', () => {
     expect(leader.quarantined).toMatchObject({ index: world.markers()[0] });
     expect(leader.handedOver).toBeGreaterThan(0);
     expect(other.quarantined).toBeNull();
-    expect(leader.news.map(({ stage }) => stage)).toEqual(['agreed', 'diverged']);
+    expect(leader.events.map(({ stage }) => stage)).toEqual(['agreed', 'diverged']);
     expect(leader.store.manifests()).toEqual([]);
     expect(leader.announced).toEqual([]);
     const root = other.store.manifests()[0]?.root as ChunkName;
@@ -197,10 +197,10 @@ describe('the checkpoints of a group', () => {
     expect(leader.checkpointer.status().diverged).toContain('diverged from the majority');
     const anchor = leader.repairs[0];
     if (anchor === undefined) throw new Error('no repair was asked for');
-    leader.odd = '';
+    leader.divergentData = '';
     leader.checkpointer.installed(world.loaded(anchor));
     expect(leader.quarantined).toBeNull();
-    expect(leader.news.at(-1)).toEqual({ stage: 'repaired' });
+    expect(leader.events.at(-1)).toEqual({ stage: 'repaired' });
   });
 
   it('stop a node that diverges again soon after a repair, but not much later', async () => {
@@ -211,15 +211,15 @@ describe('the checkpoints of a group', () => {
         for (let i = 0; i < 5; i++) world.command();
         await world.sim.runFor(10_000);
       };
-      node.odd = 'rot';
+      node.divergentData = 'rot';
       await more();
       expect(node.quarantined).not.toBeNull();
       const anchor = node.repairs.at(-1);
       if (anchor === undefined) throw new Error('no repair was asked for');
-      node.odd = '';
+      node.divergentData = '';
       node.checkpointer.installed(world.loaded(anchor));
       for (let i = 0; i < between; i++) await more();
-      node.odd = 'rot';
+      node.divergentData = 'rot';
       await more();
       return world;
     };
@@ -233,16 +233,16 @@ describe('the checkpoints of a group', () => {
 
   it('are disputed with an alarm if no root can reach a majority, and the next one may be agreed', async () => {
     const world = new CheckpointerWorld(3, { everyEntries: 10 });
-    for (const [i, node] of world.nodes.entries()) node.odd = `${i}`;
+    for (const [i, node] of world.nodes.entries()) node.divergentData = `${i}`;
     await world.sim.runFor(100);
     for (let i = 0; i < 10; i++) world.command();
     await world.sim.runFor(20_000);
     expect(world.outcomes()).toEqual([`disputed ${world.markers()[0]}`]);
     for (const node of world.nodes) {
-      expect(node.news.map(({ stage }) => stage)).toEqual(['disputed']);
-      expect([node.quarantined, node.alive]).toEqual([null, 0]);
+      expect(node.events.map(({ stage }) => stage)).toEqual(['disputed']);
+      expect([node.quarantined, node.openSnapshots]).toEqual([null, 0]);
       expect(node.store.manifests()).toEqual([]);
-      node.odd = '';
+      node.divergentData = '';
     }
     for (let i = 0; i < 10; i++) world.command();
     await world.sim.runFor(20_000);
@@ -276,7 +276,7 @@ describe('the checkpoints of a group', () => {
 
   it('H43: are not reported by a node that cannot write them, which does not look like divergence', async () => {
     const world = new CheckpointerWorld(3, { everyEntries: 10 });
-    world.at(2).writes = false;
+    world.at(2).writesCheckpoints = false;
     await world.sim.runFor(100);
     for (let i = 0; i < 10; i++) world.command();
     await world.sim.runFor(20_000);
@@ -313,10 +313,10 @@ describe('the checkpoints of a group', () => {
   });
 
   it('are taken without any change if the previous one failed', async () => {
-    const world = await grown(3, { abandonMs: 20_000 });
-    world.loses = true;
+    const world = await createGrownWorld(3, { abandonMs: 20_000 });
+    world.dropsReports = true;
     await world.sim.runFor(MINUTE);
-    world.loses = false;
+    world.dropsReports = false;
     const [marker] = world.markers();
     expect(world.outcomes()).toEqual([`abandoned ${marker}`]);
     const taken = await Promise.all(
@@ -328,37 +328,37 @@ describe('the checkpoints of a group', () => {
   });
 
   it('are abandoned at once if they fail on a majority, and the next one succeeds', async () => {
-    const world = await grown();
-    for (const at of [1, 2]) world.at(at).writes = false;
+    const world = await createGrownWorld();
+    for (const at of [1, 2]) world.at(at).writesCheckpoints = false;
     const { checkpointer } = world.at(0);
     await expect(world.sim.complete(checkpointer.take(), 1_000)).rejects.toThrow(
       'too few voters completed it',
     );
     expect(world.outcomes()).toEqual([`abandoned ${world.markers()[0]}`]);
-    world.at(1).writes = true;
+    world.at(1).writesCheckpoints = true;
     const taken = await world.sim.complete(checkpointer.take(), 3_000);
     expect(world.outcomes()[1]).toBe(`agreed ${taken.at.index}`);
   });
 
   it('stay open while a voter that has failed is disconnected, because it may restart and succeed', async () => {
-    const world = await grown();
-    world.at(1).writes = false;
+    const world = await createGrownWorld();
+    world.at(1).writesCheckpoints = false;
     world.at(0).store.capacity = 0;
     world.at(2).store.capacity = 0;
     await world.sim.runFor(1_000);
     world.at(1).connected = false;
     world.at(0).reports.unbonded(world.at(1).key);
-    world.at(2).checkpointer.spare();
+    world.at(2).checkpointer.freeMemory();
     await world.sim.runFor(1_000);
     expect(world.outcomes()).toEqual([]);
-    world.at(0).checkpointer.spare();
+    world.at(0).checkpointer.freeMemory();
     await world.sim.runFor(10);
     expect(world.outcomes()).toEqual([expect.stringContaining('abandoned')]);
   });
 
   it('that keep failing follow each other after pauses that double, up to abandonMs', async () => {
-    const world = await grown(3, { abandonMs: 8_000 });
-    for (const node of world.nodes) node.writes = false;
+    const world = await createGrownWorld(3, { abandonMs: 8_000 });
+    for (const node of world.nodes) node.writesCheckpoints = false;
     for (let ms = 0; ms < 35_000; ms += 500) {
       for (let i = 0; i < 10; i++) world.command();
       await world.sim.runFor(500);
@@ -368,21 +368,21 @@ describe('the checkpoints of a group', () => {
   });
 
   it('are taken without any change if a node could not chunk the previous one', async () => {
-    const world = await grown();
+    const world = await createGrownWorld();
     const odd = world.at(1);
-    odd.writes = false;
+    odd.writesCheckpoints = false;
     await world.sim.runFor(MINUTE);
     expect([odd.store.manifests().length, world.outcomes().length]).toEqual([0, 1]);
-    odd.writes = true;
+    odd.writesCheckpoints = true;
     const taken = await world.sim.complete(odd.checkpointer.take(), MINUTE);
     expect(world.markers()).toEqual([expect.any(Number), taken.at.index]);
   });
 
   it('are awaited, and not repeated, while an agreed one is still being chunked', async () => {
-    const world = await grown(3);
-    for (const node of world.nodes) node.ballast = 3 * PACE;
+    const world = await createGrownWorld(3);
+    for (const node of world.nodes) node.paddingBytes = 3 * SLOW_BYTES_PER_SECOND;
     const leader = world.at(0);
-    leader.begin({ everyEntries: 10, cutBytesPerSecond: PACE });
+    leader.begin({ everyEntries: 10, cutBytesPerSecond: SLOW_BYTES_PER_SECOND });
     await world.sim.runUntil(() => world.outcomes().length > 0, MINUTE);
     await world.sim.runFor(10);
     expect(leader.store.manifests()).toEqual([]);
@@ -394,11 +394,11 @@ describe('the checkpoints of a group', () => {
     const world = new CheckpointerWorld(3, { everyEntries: 10, abandonMs: 20_000 });
     await world.sim.runFor(100);
     for (let i = 0; i < 10; i++) world.command();
-    world.loses = true;
+    world.dropsReports = true;
     await world.sim.runFor(10_000);
     for (const { store } of world.nodes) expect(store.manifests()).toHaveLength(1);
     expect(world.outcomes()).toEqual([]);
-    world.loses = false;
+    world.dropsReports = false;
     await world.sim.runFor(REPEAT_MS + 10);
     expect(world.outcomes()).toEqual([`agreed ${world.markers()[0]}`]);
     const { length } = world.at(1).sent;
@@ -407,7 +407,7 @@ describe('the checkpoints of a group', () => {
   });
 
   it('H46: that are open are taken over by the next leader, which writes no other one meanwhile', async () => {
-    const world = await grown();
+    const world = await createGrownWorld();
     await world.sim.runUntil(() => world.markers().length > 0, 1_000);
     world.at(1).connected = false;
     world.at(2).connected = false;
@@ -428,11 +428,11 @@ describe('the checkpoints of a group', () => {
   });
 
   it('H46: are not written by a leader that has not yet applied its predecessors’ entries', async () => {
-    const world = await grown();
+    const world = await createGrownWorld();
     const late = world.at(1);
     late.applies = false;
     late.advance();
-    world.loses = true;
+    world.dropsReports = true;
     await world.sim.runFor(100);
     expect(world.markers()).toHaveLength(1);
     expect(late.applied.index).toBeLessThan(world.markers()[0] ?? 0);
@@ -443,7 +443,7 @@ describe('the checkpoints of a group', () => {
   });
 
   it('H46: are abandoned with an alarm if there is no agreement for long', async () => {
-    const world = await grown(3, { abandonMs: MINUTE });
+    const world = await createGrownWorld(3, { abandonMs: MINUTE });
     world.at(1).store.capacity = 0;
     world.at(2).store.capacity = 0;
     await world.sim.runFor(MINUTE - 1_000);
@@ -451,8 +451,8 @@ describe('the checkpoints of a group', () => {
     await world.sim.runFor(2_000);
     expect(world.outcomes()).toEqual([`abandoned ${world.markers()[0]}`]);
     for (const node of world.nodes) {
-      expect(node.news).toEqual([{ stage: 'abandoned', marker: expect.anything() }]);
-      expect(node.alive).toBe(0);
+      expect(node.events).toEqual([{ stage: 'abandoned', marker: expect.anything() }]);
+      expect(node.openSnapshots).toBe(0);
       expect(node.checkpointer.status().cutting).toBeNull();
     }
   });
@@ -496,8 +496,8 @@ describe('the checkpoints of a group', () => {
 
 describe('a restart', () => {
   it('resumes from its checkpoint, which is reported until its outcome is applied and is not chunked again', async () => {
-    const world = await grown();
-    world.loses = true;
+    const world = await createGrownWorld();
+    world.dropsReports = true;
     await world.sim.runFor(10_000);
     const [marker] = world.markers();
     const node = world.at(2);
@@ -507,9 +507,9 @@ describe('a restart', () => {
     node.begin({ everyEntries: 10 });
     node.connected = true;
     node.advance();
-    world.loses = false;
+    world.dropsReports = false;
     await world.sim.runFor(10_000);
-    expect([node.captures, node.alive]).toEqual([2, 0]);
+    expect([node.captures, node.openSnapshots]).toEqual([2, 0]);
     expect(world.outcomes()).toEqual([`agreed ${marker}`]);
     // Now the checkpoint is agreed.
     const [manifest] = node.store.manifests();
@@ -528,15 +528,15 @@ describe('a restart', () => {
   });
 
   it('without a state asks for one until it is installed', async () => {
-    const world = await grown();
+    const world = await createGrownWorld();
     await world.sim.runFor(2_000);
     const [anchor] = world.at(0).announced;
     if (anchor === undefined) throw new Error('nothing was announced');
     const node = world.at(2);
-    world.follows = false;
+    world.autoApplies = false;
     node.checkpointer.close(new Error('restarted') as never);
     const damage = new SmaltiError('STORAGE_CORRUPT', 'a chunk is missing');
-    node.begin({ everyEntries: 10 }).lacks(anchor, damage);
+    node.begin({ everyEntries: 10 }).onStateMissing(anchor, damage);
     await world.sim.runFor(12_000);
     expect(node.repairs).toEqual([anchor, anchor, anchor]);
     expect(node.quarantined).toEqual(anchor.at);
@@ -544,7 +544,7 @@ describe('a restart', () => {
     await world.sim.runFor(60_000);
     expect(node.quarantined).toBeNull();
     expect(node.repairs).toHaveLength(3);
-    expect(node.news.map(({ stage }) => stage)).toEqual(['agreed', 'repaired']);
+    expect(node.events.map(({ stage }) => stage)).toEqual(['agreed', 'repaired']);
   });
 });
 
@@ -569,7 +569,7 @@ describe('a requested checkpoint', () => {
 
   it('fails without agreement, on abort, and when the group ends', async () => {
     const world = new CheckpointerWorld(3);
-    for (const [i, node] of world.nodes.entries()) node.odd = `${i}`;
+    for (const [i, node] of world.nodes.entries()) node.divergentData = `${i}`;
     world.command();
     await world.sim.runFor(100);
     await expect(world.sim.complete(world.at(1).checkpointer.take())).rejects.toMatchObject({
@@ -589,13 +589,13 @@ describe('a requested checkpoint', () => {
   });
 
   it('is released if the group ends while it is being chunked', async () => {
-    const world = await grown();
+    const world = await createGrownWorld();
     const node = world.at(1);
-    node.ballast = 8 * 1024 * 1024;
-    expect(await world.sim.runUntil(() => node.alive === 1, 1_000)).toBe(true);
+    node.paddingBytes = 8 * 1024 * 1024;
+    expect(await world.sim.runUntil(() => node.openSnapshots === 1, 1_000)).toBe(true);
     await world.sim.runFor(50);
     node.checkpointer.close(new Error('over') as never);
-    expect(node.alive).toBe(0);
+    expect(node.openSnapshots).toBe(0);
     await world.sim.runFor(10_000);
     expect(node.store.manifests()).toEqual([]);
   });
@@ -605,7 +605,7 @@ describe('a checkpoint entry', () => {
   it('H43: is skipped with a warning if its format is unknown or the state cannot be captured', async () => {
     const world = new CheckpointerWorld(1);
     const node = world.at(0);
-    node.writes = false;
+    node.writesCheckpoints = false;
     const format = DEFAULT_CHECKPOINT_FORMAT;
     const newer = encodeMarker({ format });
     newer[1] = format.version + 1;

@@ -12,9 +12,9 @@ function at(index: number) {
 /** Returns the checkpoint state of a log with the genesis entry and commands up to `index`. */
 function checkpointsAt(index: number): CheckpointsInLog {
   const checkpoints = new CheckpointsInLog(null);
-  checkpoints.passed(genesis(configuration(['a', 'b', 'c'])));
+  checkpoints.onEntryApplied(genesis(configuration(['a', 'b', 'c'])));
   const drafts = Array.from({ length: index - 1 }, () => command('x'));
-  for (const entry of framer.seal(drafts, 2 as Index, 1 as Term, 7_000)) checkpoints.passed(entry);
+  for (const entry of framer.seal(drafts, 2 as Index, 1 as Term, 7_000)) checkpoints.onEntryApplied(entry);
   return checkpoints;
 }
 
@@ -22,15 +22,17 @@ describe('the checkpoint state in the log', () => {
   it('keeps a marker open until its own outcome is applied', () => {
     const checkpoints = checkpointsAt(9);
     checkpoints.marker(null, at(10));
-    expect(checkpoints.open?.at).toEqual(at(10));
-    expect(checkpoints.outcome({ verdict: 'agreed', marker: 8 as Index, root: ROOT })).toBeNull();
-    expect(checkpoints.open?.at).toEqual(at(10));
+    expect(checkpoints.openMarker?.at).toEqual(at(10));
+    expect(checkpoints.recordOutcome({ verdict: 'agreed', marker: 8 as Index, root: ROOT })).toBeNull();
+    expect(checkpoints.openMarker?.at).toEqual(at(10));
     expect(checkpoints.agreed).toBeNull();
-    expect(checkpoints.outcome({ verdict: 'agreed', marker: 10 as Index, root: ROOT })?.at).toEqual(at(10));
-    expect(checkpoints.open).toBeNull();
+    expect(checkpoints.recordOutcome({ verdict: 'agreed', marker: 10 as Index, root: ROOT })?.at).toEqual(
+      at(10),
+    );
+    expect(checkpoints.openMarker).toBeNull();
     expect(checkpoints.agreed).toEqual({ at: at(10), root: ROOT });
     // Two leaders may each have written an outcome. The first one counts.
-    expect(checkpoints.outcome({ verdict: 'abandoned', marker: 10 as Index })).toBeNull();
+    expect(checkpoints.recordOutcome({ verdict: 'abandoned', marker: 10 as Index })).toBeNull();
   });
 
   it('tracks the size and time since the newest marker', () => {
@@ -44,17 +46,23 @@ describe('the checkpoint state in the log', () => {
       return { kind, payload: new Uint8Array(0) };
     });
     const entries = framer.seal(drafts, 11 as Index, 1 as Term, 7_000);
-    for (const entry of entries) checkpoints.passed(entry);
+    for (const entry of entries) checkpoints.onEntryApplied(entry);
     expect(checkpoints.bytes).toBe(entries.reduce((sum, { frame }) => sum + frame.length, 0));
-    expect([checkpoints.entries, checkpoints.newsAt]).toEqual([3, 9]);
+    expect([checkpoints.entries, checkpoints.lastChangeIndex]).toEqual([3, 9]);
   });
 
   it('begins with the checkpoint that was loaded, whose outcome comes after it', () => {
     const of = configuration(['a', 'b']);
     const anchor = { at: at(500), root: ROOT };
     const checkpoints = new CheckpointsInLog({ anchor, root: { time: 9_000 }, configuration: genesis(of) });
-    expect(checkpoints.open).toEqual({ at: at(500), marker: null, configuration: of });
-    expect([checkpoints.agreed, checkpoints.newsAt, checkpoints.markerTime]).toEqual([anchor, 500, 9_000]);
-    expect(checkpoints.outcome({ verdict: 'agreed', marker: 500 as Index, root: ROOT })?.at).toEqual(at(500));
+    expect(checkpoints.openMarker).toEqual({ at: at(500), marker: null, configuration: of });
+    expect([checkpoints.agreed, checkpoints.lastChangeIndex, checkpoints.markerTime]).toEqual([
+      anchor,
+      500,
+      9_000,
+    ]);
+    expect(checkpoints.recordOutcome({ verdict: 'agreed', marker: 500 as Index, root: ROOT })?.at).toEqual(
+      at(500),
+    );
   });
 });

@@ -16,7 +16,7 @@ it('a fetched chunk is read from memory if it was verified, and otherwise from t
   const names = [verified, other].map((bytes) => nameOfChunk(bytes, simHasher)) as [ChunkName, ChunkName];
   expect(isNameOf(names[0], verified, simHasher)).toBe(true);
   const got: unknown[] = [];
-  coming.came(
+  coming.addChunks(
     new Map([
       [names[0], verified],
       [names[1], other],

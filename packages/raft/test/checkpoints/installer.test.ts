@@ -17,7 +17,7 @@ import { describe, expect, it } from 'vitest';
 import { HandleCalls } from '../../src/calls/handle-calls.ts';
 import type { Request, RequestKind } from '../../src/calls/request.ts';
 import { Installer } from '../../src/checkpoints/installer.ts';
-import { Applying, keyNumber, Script } from '../machine/support/applier-harness.ts';
+import { ApplierHarness, keyNumber, ScriptedLog } from '../machine/support/applier-harness.ts';
 import { ListMachine } from '../machine/support/list-machine.ts';
 import { FakeChunkStore } from './support/fake-chunk-store.ts';
 
@@ -34,7 +34,7 @@ class UpgradedMachine extends ListMachine {
 }
 
 /** Plays the engine's role in installs. The test controls whether this fake refuses an install, and when its write completes. */
-class Shell {
+class FakeDriver {
   syncSession: { readonly epoch: number } | null = { epoch: EPOCH };
   refusal: string | null = null;
   asked = 0;
@@ -56,16 +56,16 @@ class Shell {
 /** A lagging replica, and a much newer checkpoint whose chunks are all in its store. */
 class World {
   readonly sim = new Simulation();
-  readonly script = new Script(simHasher);
-  readonly ahead = new Applying(this.script, { sim: this.sim, machine: new UpgradedMachine() });
-  readonly behind = new Applying(this.script, {
+  readonly script = new ScriptedLog(simHasher);
+  readonly ahead = new ApplierHarness(this.script, { sim: this.sim, machine: new UpgradedMachine() });
+  readonly behind = new ApplierHarness(this.script, {
     sim: this.sim,
     machine: new UpgradedMachine(),
     window: true,
   });
   readonly store = new FakeChunkStore(this.behind.node.ports.scheduler);
-  readonly driver = new Shell();
-  readonly told: (SmaltiError | null)[] = [];
+  readonly driver = new FakeDriver();
+  readonly results: (SmaltiError | null)[] = [];
   readonly installed: number[] = [];
   readonly faults: string[] = [];
   readonly progressedAt: number[] = [];
@@ -74,7 +74,7 @@ class World {
     ...this.behind.node.ports,
     store: this.store,
     machine: this.behind.machine,
-    genesisEntry: this.script.born,
+    genesisEntry: this.script.genesisEntry,
     applier: this.behind.applier,
     driver: this.driver as never,
     refusal: () => this.refusal,
@@ -82,25 +82,25 @@ class World {
     findSkips: (_, done) => done(null),
     installed: ({ anchor }) => {
       this.installed.push(anchor.at.index);
-      this.appliedThen = this.behind.applier.at.index;
+      this.appliedAtNotification = this.behind.applier.at.index;
     },
     fault: (error) => this.faults.push(error.code),
   });
   /** The applied index at the moment when the rest of the replica was notified of the checkpoint. */
-  appliedThen = 0;
+  appliedAtNotification = 0;
   anchor!: Anchor;
 
   static async make(): Promise<World> {
     const world = new World();
     const { script, sim } = world;
-    for (let i = 0; i < 10; i++) script.say(`early ${i}`);
+    for (let i = 0; i < 10; i++) script.addCommand(`early ${i}`);
     await world.behind.run(sim);
-    for (let i = 0; i < 200; i++) script.say(`word ${i}`, 1 + (i % 5));
+    for (let i = 0; i < 200; i++) script.addCommand(`word ${i}`, 1 + (i % 5));
     script.add(EntryKind.version, encodeMachineVersion(2));
-    script.mark();
+    script.addMarker();
     await world.ahead.run(sim);
-    world.anchor = world.store.keep(world.ahead.captured, null);
-    for (let i = 0; i < 10; i++) script.say(`late ${i}`);
+    world.anchor = world.store.storeCheckpoint(world.ahead.captured, null);
+    for (let i = 0; i < 10; i++) script.addCommand(`late ${i}`);
     await world.ahead.run(sim);
     return world;
   }
@@ -109,27 +109,27 @@ class World {
     return this.installer.install(
       EPOCH,
       anchor,
-      (error) => this.told.push(error),
+      (error) => this.results.push(error),
       () => this.progressedAt.push(this.sim.now),
     );
   }
 
   /** Lets the engine's write complete. */
-  async durable(error: SmaltiError | null = null): Promise<void> {
+  async completeWrite(error: SmaltiError | null = null): Promise<void> {
     await this.sim.runUntil(() => this.driver.done !== null, this.sim.now + 10_000);
     this.driver.done?.(error);
     await this.sim.runFor(1_000);
   }
 
   /** Sends a request and records how it ends. */
-  ask(kind: RequestKind): { readonly request: Request; ended: string | null } {
+  requestInstall(kind: RequestKind): { readonly request: Request; ended: string | null } {
     const { commands } = this.behind;
     const asked: { request: Request; ended: string | null } = { request: null as never, ended: null };
     const command = kind.type === 'fill' ? [] : [new TextEncoder().encode('asked')];
     asked.request = commands.send(command, kind, new HandleCalls(), {}, (error, settlement) => {
       asked.ended = error === null ? `${settlement?.results}` : `${error.code} ${error.outcome}`;
     });
-    commands.sent(commands.take(1, 1), 1 as Term);
+    commands.recordSent(commands.dequeue(1, 1), 1 as Term);
     return asked;
   }
 }
@@ -140,7 +140,7 @@ describe('an install', () => {
     expect(world.install()).toBeNull();
     world.refusal = 'save first';
     await world.sim.runFor(1_000);
-    expect(world.told).toMatchObject([{ code: 'SYNC_REFUSED', message: 'save first' }]);
+    expect(world.results).toMatchObject([{ code: 'SYNC_REFUSED', message: 'save first' }]);
     expect([world.store.manifests(), world.driver.resets]).toEqual([[], []]);
     expect(world.install()).toBe('save first');
   });
@@ -150,9 +150,9 @@ describe('an install', () => {
     const { behind, ahead, driver, store } = world;
     expect(world.install()).toBeNull();
     expect(world.install()).toBe('an install is already in progress');
-    await world.durable();
+    await world.completeWrite();
     const { at } = world.anchor;
-    expect(world.told).toEqual([null]);
+    expect(world.results).toEqual([null]);
     expect(world.installed).toEqual([at.index]);
     expect(driver.resets).toEqual([{ at: at.index, configuration: 1, stamp: 1_000 + 10 * at.index }]);
     expect(store.manifests()).toMatchObject([{ anchor: at, root: world.anchor.root, agreed: true }]);
@@ -160,7 +160,7 @@ describe('an install', () => {
     expect(behind.machine.snapshotsAlive).toBe(0);
     expect(behind.applier.at).toEqual(at);
     await behind.run(world.sim);
-    expect(behind.machine.said).toEqual(ahead.machine.said);
+    expect(behind.machine.items).toEqual(ahead.machine.items);
     const [one, other] = [behind, ahead].map(({ applier }) => applier.sessions.capture());
     expect(one?.items(0, one.length)).toEqual(other?.items(0, other.length));
   });
@@ -168,10 +168,10 @@ describe('an install', () => {
   it("H43: puts the checkpoint's machine version in force", async () => {
     const world = await World.make();
     const { version } = world.behind.applier;
-    expect(version.now).toBe(1);
+    expect(version.current).toBe(1);
     world.install();
-    await world.durable();
-    expect(version.now).toBe(2);
+    await world.completeWrite();
+    expect(version.current).toBe(2);
   });
 
   it('H39: changes nothing before the checkpoint is marked as agreed, and replaces the machine after the log', async () => {
@@ -190,7 +190,7 @@ describe('an install', () => {
     behind.applier.advance(world.script.last);
     await sim.runFor(1_000);
     expect(behind.machine.words).toEqual(words);
-    await world.durable();
+    await world.completeWrite();
     expect(behind.applier.at.index).toBe(world.script.last);
     expect(behind.faults).toEqual([]);
   });
@@ -201,23 +201,23 @@ describe('an install', () => {
     const chunks = [...store.chunks];
     for (const [chunk, bytes] of chunks) {
       store.chunks.delete(chunk);
-      world.told.length = 0;
+      world.results.length = 0;
       expect(world.install()).toBeNull();
       await sim.runFor(1_000);
-      expect(world.told).toMatchObject([{ code: 'SYNC_REFUSED', details: { part: chunk } }]);
+      expect(world.results).toMatchObject([{ code: 'SYNC_REFUSED', details: { part: chunk } }]);
       store.chunks.set(chunk, bytes);
     }
     expect(chunks.length).toBeGreaterThan(3);
     const chunk = nameOfChunk(new Uint8Array(1), simHasher);
     store.refusal = new SmaltiError('STORAGE_RANGE', 'not whole', { details: { part: chunk } });
-    world.told.length = 0;
+    world.results.length = 0;
     world.install();
     await sim.runFor(1_000);
-    expect(world.told).toMatchObject([{ code: 'SYNC_REFUSED', details: { part: chunk } }]);
+    expect(world.results).toMatchObject([{ code: 'SYNC_REFUSED', details: { part: chunk } }]);
     expect([driver.resets, store.list, store.leased]).toEqual([[], [], []]);
     expect(behind.machine.snapshotsAlive).toBe(0);
     await behind.run(sim);
-    expect(behind.machine.said).toEqual(world.ahead.machine.said);
+    expect(behind.machine.items).toEqual(world.ahead.machine.items);
   });
 
   it.each([
@@ -240,13 +240,13 @@ describe('an install', () => {
       };
       return { ...lease(root), renew };
     };
-    if (isEarly) world.installer.expect(world.anchor);
+    if (isEarly) world.installer.beginEarlyLoad(world.anchor);
     world.install();
     await sim.runUntil(() => world.driver.done !== null, sim.now + 3_600_000);
     expect(sim.now).toBeGreaterThan(60_000);
     expect(world.progressedAt.at(-1)).toBeGreaterThan(sim.now - 21_000);
-    await world.durable();
-    expect(world.told).toEqual([null]);
+    await world.completeWrite();
+    expect(world.results).toEqual([null]);
   });
 
   it('that fails keeps applying paused if there was no state before', async () => {
@@ -255,7 +255,7 @@ describe('an install', () => {
     const { index } = behind.applier.at;
     behind.applier.pause();
     world.install();
-    await world.durable(new SmaltiError('STORAGE_FULL', 'full'));
+    await world.completeWrite(new SmaltiError('STORAGE_FULL', 'full'));
     behind.applier.advance(script.last);
     await sim.runFor(1_000);
     expect(behind.applier.at.index).toBe(index);
@@ -270,14 +270,14 @@ describe('an install', () => {
     expect(world.install()).toBeNull();
     driver.refusal = 'not any more';
     await sim.runFor(1_000);
-    expect(world.told).toMatchObject([{ code: 'SYNC_REFUSED', message: 'not any more' }]);
+    expect(world.results).toMatchObject([{ code: 'SYNC_REFUSED', message: 'not any more' }]);
     driver.refusal = null;
     world.install();
-    await world.durable(new SmaltiError('STORAGE_FULL', 'full'));
-    expect(world.told[1]).toMatchObject({ code: 'STORAGE_FULL' });
+    await world.completeWrite(new SmaltiError('STORAGE_FULL', 'full'));
+    expect(world.results[1]).toMatchObject({ code: 'STORAGE_FULL' });
     expect(behind.machine.snapshotsAlive).toBe(0);
     await behind.run(sim);
-    expect(behind.machine.said).toEqual(world.ahead.machine.said);
+    expect(behind.machine.items).toEqual(world.ahead.machine.items);
   });
 
   it('ends with its session, without a callback', async () => {
@@ -287,12 +287,12 @@ describe('an install', () => {
     sim.step();
     driver.syncSession = { epoch: EPOCH + 1 };
     await sim.runFor(1_000);
-    expect([world.told, store.list, store.leased, driver.resets]).toEqual([[], [], [], []]);
+    expect([world.results, store.list, store.leased, driver.resets]).toEqual([[], [], [], []]);
     driver.syncSession = { epoch: EPOCH };
     expect(world.install()).toBeNull();
     world.installer.close();
     await sim.runFor(1_000);
-    expect([world.told, store.list]).toEqual([[], []]);
+    expect([world.results, store.list]).toEqual([[], []]);
     expect(behind.machine.snapshotsAlive).toBe(0);
     expect(world.install()).toBe('the group was closed');
   });
@@ -312,8 +312,8 @@ describe('an install', () => {
       throw new Error('no');
     };
     world.install();
-    await world.durable();
-    expect(world.told).toEqual([null]);
+    await world.completeWrite();
+    expect(world.results).toEqual([null]);
     expect(behind.failures).toMatchObject([{ message: 'installSnapshot of test/list failed: no' }]);
     expect(behind.machine.snapshotsAlive).toBe(0);
   });
@@ -326,10 +326,10 @@ describe('an expected checkpoint', () => {
     const { store, installer, sim } = world;
     const chunks = [...store.chunks];
     store.chunks.clear();
-    const coming = installer.expect(world.anchor);
+    const coming = installer.beginEarlyLoad(world.anchor);
     const come = async (some: typeof chunks): Promise<void> => {
       const put = new Map(some);
-      coming?.came(put);
+      coming?.addChunks(put);
       store.put(put, () => coming?.stored());
       await sim.runFor(10);
     };
@@ -342,10 +342,10 @@ describe('an expected checkpoint', () => {
     for (let i = 0; i < chunks.length; i += 3) await come(chunks.slice(i, i + 3));
     world.store.get = () => expect.unreachable('it was read already');
     expect(world.install()).toBeNull();
-    await world.durable();
-    expect(world.told).toEqual([null]);
+    await world.completeWrite();
+    expect(world.results).toEqual([null]);
     await world.behind.run(world.sim);
-    expect(world.behind.machine.said).toEqual(world.ahead.machine.said);
+    expect(world.behind.machine.items).toEqual(world.ahead.machine.items);
     expect(world.behind.machine.snapshotsAlive).toBe(0);
   });
 
@@ -355,8 +355,8 @@ describe('an expected checkpoint', () => {
     await come(own as typeof chunks);
     for (const [, bytes] of own) bytes.fill(0);
     world.install();
-    await world.durable();
-    expect(world.told).toEqual([null]);
+    await world.completeWrite();
+    expect(world.results).toEqual([null]);
     expect(world.behind.applier.at).toEqual(world.anchor.at);
   });
 
@@ -368,7 +368,7 @@ describe('an expected checkpoint', () => {
       await come(chunks);
       world.install();
       await world.sim.runFor(1_000);
-      expect(world.told).toMatchObject([{ code: 'SYNC_REFUSED', details: { part: missing } }]);
+      expect(world.results).toMatchObject([{ code: 'SYNC_REFUSED', details: { part: missing } }]);
       expect([world.driver.resets, world.behind.machine.snapshotsAlive]).toEqual([[], 0]);
     }
   });
@@ -376,10 +376,10 @@ describe('an expected checkpoint', () => {
   it('is not loaded while another is being installed', async () => {
     const world = await World.make();
     world.install();
-    expect(world.installer.expect(world.anchor)).toBeNull();
-    await world.durable();
-    expect(world.told).toEqual([null]);
-    expect(world.installer.expect(world.anchor)).not.toBeNull();
+    expect(world.installer.beginEarlyLoad(world.anchor)).toBeNull();
+    await world.completeWrite();
+    expect(world.results).toEqual([null]);
+    expect(world.installer.beginEarlyLoad(world.anchor)).not.toBeNull();
   });
 
   it('is released with its session', async () => {
@@ -397,17 +397,21 @@ describe('an entry that an install skips', () => {
   it('settles its request from the checkpoint’s sessions, or as unknown', async () => {
     const world = await World.make();
     const given = (n: number, sequence: number) =>
-      world.ask({ type: 'given', id: { session: sessionIdOf(keyNumber(n)), sequence }, through: 0 });
+      world.requestInstall({
+        type: 'given',
+        id: { session: sessionIdOf(keyNumber(n)), sequence },
+        through: 0,
+      });
     const [done, next] = [given(1, 20), given(1, 51)];
-    const opened = world.ask({
+    const opened = world.requestInstall({
       type: 'fill',
       id: { session: sessionIdOf(keyNumber(2)), sequence: 0 },
       opening: 1 as Index,
     });
-    const fed = world.ask({ type: 'feed' });
-    const own = world.ask({ type: 'session' });
+    const fed = world.requestInstall({ type: 'feed' });
+    const own = world.requestInstall({ type: 'session' });
     world.install();
-    await world.durable();
+    await world.completeWrite();
     expect(done.ended).toMatch(/^said /);
     expect(next.ended).toBeNull();
     expect(opened.ended).toBe('undefined');
@@ -415,7 +419,7 @@ describe('an entry that an install skips', () => {
     expect(own.ended).toBeNull();
     // The command's session may have opened and expired within the skipped entries.
     const { commands } = world.behind;
-    commands.unknown({ session: keyNumber(1_000), sequence: 1, through: 0, opening: 1 });
+    commands.onUnknownSession({ session: keyNumber(1_000), sequence: 1, through: 0, opening: 1 });
     expect(own.ended).toBe('SESSION_UNKNOWN unknown');
   });
 
@@ -431,7 +435,7 @@ describe('an entry that an install skips', () => {
       });
     }
     world.install();
-    await world.durable();
+    await world.completeWrite();
     expect(seen).toEqual([`${at.index - 1} skipped by ${at.index}`, `${at.index} at ${at.index}`]);
     await world.behind.run(world.sim);
     expect(seen.at(-1)).toBe(`${at.index + 1} at ${at.index + 1}`);
@@ -442,13 +446,13 @@ describe('an entry that an install skips', () => {
     const { behind, sim } = world;
     await behind.run(sim);
     const last = behind.applier.at;
-    behind.machine.said = [];
+    behind.machine.items = [];
     world.install();
-    await world.durable();
+    await world.completeWrite();
     await sim.runUntil(() => behind.applier.at.index === last.index, sim.now + 1_000);
     expect(behind.applier.at).toEqual(last);
     // Code that tracks entries restarts at the installed checkpoint's index, and must not miss any later entry.
-    expect(world.appliedThen).toBe(world.anchor.at.index);
-    expect(behind.machine.said).toEqual(world.ahead.machine.said);
+    expect(world.appliedAtNotification).toBe(world.anchor.at.index);
+    expect(behind.machine.items).toEqual(world.ahead.machine.items);
   });
 });

@@ -30,8 +30,8 @@ it('a failed checkpoint is deleted, but not an agreed one that was installed at 
   kept.agreed({ at: cursor(2, 10), root: OWN });
   kept.poll(sim.now);
   // The store is still busy with the checkpoint at 10, so these two `forget` calls are deferred.
-  kept.forget(cursor(2, 20));
-  kept.forget(cursor(2, 30));
+  kept.scheduleDeletion(cursor(2, 20));
+  kept.scheduleDeletion(cursor(2, 30));
   store.list = store.list.map((each) => (each.anchor.index === 20 ? manifest(20, AGREED, true) : each));
   await look();
   expect(store.list).toEqual([manifest(10, OWN, true), manifest(20, AGREED, true)]);

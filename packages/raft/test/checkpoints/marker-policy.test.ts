@@ -7,14 +7,14 @@ const RULES = {
   everyEntries: 100,
   everyMs: 60_000,
   fullEveryMs: 10_000_000,
-  scaled: { bytes: false, entries: false },
+  scalesWithState: { bytes: false, entries: false },
 };
 
 function view(changes: Partial<Record<keyof MarkerView, unknown>> = {}): MarkerView {
   const quiet = {
     markerIndex: 10 as Index,
     markerTime: 1_000_000,
-    newsAt: 12 as Index,
+    lastChangeIndex: 12 as Index,
     bytes: 100,
     entries: 2,
     stateBytes: () => 1_000_000,
@@ -39,14 +39,14 @@ describe('a marker', () => {
   it('is due only for the regular full pass while nothing has changed', () => {
     for (const due of [{ bytes: 9999 }, { entries: 9999 }, { groupTime: 9_999_999 }, { wanted: 12 }]) {
       expect(msUntilMarker(RULES, view(due))).toBe(0);
-      const idle = view({ ...due, newsAt: 9, wanted: 10 });
+      const idle = view({ ...due, lastChangeIndex: 9, wanted: 10 });
       expect(msUntilMarker(RULES, idle)).toBe(11_000_000 - idle.groupTime);
     }
-    expect(msUntilMarker(RULES, view({ newsAt: 9, groupTime: 11_000_000 }))).toBe(0);
+    expect(msUntilMarker(RULES, view({ lastChangeIndex: 9, groupTime: 11_000_000 }))).toBe(0);
   });
 
   it('waits for a log of half the state’s size, unless the threshold was set explicitly', () => {
-    const rules = { ...RULES, scaled: { bytes: true, entries: true } };
+    const rules = { ...RULES, scalesWithState: { bytes: true, entries: true } };
     expect(msUntilMarker(rules, view({ bytes: 499_999, entries: 9999 }))).toBe(40_000);
     expect(msUntilMarker(rules, view({ bytes: 500_000 }))).toBe(0);
     expect(msUntilMarker(rules, view({ bytes: 4095, stateBytes: () => 0 }))).toBe(40_000);
@@ -54,7 +54,7 @@ describe('a marker', () => {
   });
 
   it('is due without any change if a member requests one because the last one failed there', () => {
-    const idle = { newsAt: 9, bytes: 9999, groupTime: 9_999_999 };
+    const idle = { lastChangeIndex: 9, bytes: 9999, groupTime: 9_999_999 };
     expect(msUntilMarker(RULES, view({ ...idle, wanted: 11 }))).toBe(0);
     expect(msUntilMarker(RULES, view({ ...idle, wanted: 11, wroteAt: 4_900 }))).toBe(REQUEST_GAP_MS - 100);
   });

@@ -1,6 +1,6 @@
 import { cursor, type StoredCheckpoint } from '@smalti/core';
 import { expect, it } from 'vitest';
-import type { Captured } from '../../src/checkpoints/capture.ts';
+import type { CapturedState } from '../../src/checkpoints/capture.ts';
 import { Pager, type PagerDeps } from '../../src/checkpoints/pager.ts';
 
 it('never calls stored on a snapshot that is older than a stored one of the same state', () => {
@@ -10,15 +10,15 @@ it('never calls stored on a snapshot that is older than a stored one of the same
     applier: {},
   };
   const pager = new Pager(deps as unknown as PagerDeps, () => expect.unreachable());
-  const told: number[] = [];
+  const reported: number[] = [];
   const store = (index: number) => {
-    const captured = { at: cursor(1, index), machine: { length: 0, stored: () => told.push(index) } };
-    pager.stored(captured as unknown as Captured, {} as StoredCheckpoint);
+    const captured = { at: cursor(1, index), machine: { length: 0, stored: () => reported.push(index) } };
+    pager.stored(captured as unknown as CapturedState, {} as StoredCheckpoint);
   };
   for (const index of [20, 10, 20, 30]) store(index);
   pager.reset();
   store(10);
-  expect(told).toEqual([20, 20, 30, 10]);
+  expect(reported).toEqual([20, 20, 30, 10]);
 });
 
 it('forgets a failed private checkpoint when the state is replaced', () => {
@@ -31,7 +31,7 @@ it('forgets a failed private checkpoint when the state is replaced', () => {
   const pager = new Pager(deps as unknown as PagerDeps, () => ({
     isIdle: true,
     waitsForSpace: false,
-    take() {},
+    enqueue() {},
   }));
   pager.failed('a chunk is damaged');
   expect(pager.mayApply()).toBe(true);

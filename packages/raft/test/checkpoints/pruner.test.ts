@@ -1,11 +1,11 @@
 import { type Anchor, cursor, type Index, ORIGIN, type SmaltiError } from '@smalti/core';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { LogLengths, Pruner } from '../../src/checkpoints/pruner.ts';
+import { LogSizeEstimator, Pruner } from '../../src/checkpoints/pruner.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
 
-function bench(keepBytes = 0) {
+function createHarness(keepBytes = 0) {
   const now = {
     anchor: null as Anchor | null,
     before: null as Anchor | null,
@@ -33,7 +33,7 @@ function bench(keepBytes = 0) {
       get newest() {
         return now.anchor;
       },
-      get before() {
+      get oldestRetained() {
         return now.before;
       },
     },
@@ -42,7 +42,7 @@ function bench(keepBytes = 0) {
   const anchor = (index: number, before = index): void => {
     now.anchor = { at: { index, term: 1 }, root: 'r' } as unknown as Anchor;
     now.before = { at: { index: before, term: 1 }, root: 'q' } as unknown as Anchor;
-    pruner.soon();
+    pruner.requestPoll();
   };
   const look = (): number => pruner.poll(now.ms);
   return { now, pruner, pruned, faults, answer, anchor, look };
@@ -57,7 +57,7 @@ describe('pruning', () => {
       { anchor: 500, applied: 1_000, safe: 300, through: 300 },
     ];
     for (const { anchor: index, before, applied, safe, through } of cases) {
-      const { now, pruned, anchor, look } = bench();
+      const { now, pruned, anchor, look } = createHarness();
       now.applied = applied;
       now.safe = safe;
       anchor(index, before);
@@ -67,7 +67,7 @@ describe('pruning', () => {
   });
 
   it('does not happen without two checkpoints, or if all strategies abstain', () => {
-    const { now, pruned, anchor, look } = bench();
+    const { now, pruned, anchor, look } = createHarness();
     now.safe = 900;
     expect(look()).toBe(NEVER);
     anchor(500);
@@ -80,7 +80,7 @@ describe('pruning', () => {
   });
 
   it('continues when a strategy needs less, and checks for that only while it can help', () => {
-    const { now, pruned, anchor, look } = bench();
+    const { now, pruned, anchor, look } = createHarness();
     now.safe = 100;
     anchor(500);
     const inMs = look();
@@ -96,9 +96,9 @@ describe('pruning', () => {
   });
 
   it('keeps keepBytes before the checkpoint, and not much more', () => {
-    const { now, pruner, pruned, anchor, look } = bench(1_000_000);
+    const { now, pruner, pruned, anchor, look } = createHarness(1_000_000);
     now.safe = 9_999;
-    for (let index = 1; index <= 3_000; index++) pruner.passed(index as Index, 1_000);
+    for (let index = 1; index <= 3_000; index++) pruner.onEntryApplied(index as Index, 1_000);
     now.applied = 3_000;
     anchor(2_500);
     look();
@@ -108,7 +108,7 @@ describe('pruning', () => {
   });
 
   it('is tried again if the disk was full, and stops the node if it has failed', () => {
-    const { now, pruned, faults, answer, anchor, look } = bench();
+    const { now, pruned, faults, answer, anchor, look } = createHarness();
     now.safe = 900;
     answer.error = { code: 'STORAGE_FULL' } as SmaltiError;
     anchor(500);
@@ -125,10 +125,10 @@ describe('log size estimates', () => {
     const sizes = fc.array(fc.integer({ min: 1, max: 200_000 }), { minLength: 1, maxLength: 300 });
     void fc.assert(
       fc.property(sizes, fc.nat(), fc.nat(5_000_000), (list, pick, bytes) => {
-        const lengths = new LogLengths();
+        const lengths = new LogSizeEstimator();
         for (const [i, size] of list.entries()) lengths.add((i + 1) as Index, size);
         const index = (1 + (pick % list.length)) as Index;
-        const found = lengths.before(index, bytes);
+        const found = lengths.indexBytesBefore(index, bytes);
         const between = list.slice(found, index).reduce((sum, size) => sum + size, 0);
         if (found > 0) expect(between).toBeGreaterThanOrEqual(bytes);
       }),
@@ -136,21 +136,21 @@ describe('log size estimates', () => {
   });
 
   it('give the latest sample that is far enough back', () => {
-    const lengths = new LogLengths();
+    const lengths = new LogSizeEstimator();
     const size = 64 * 1024;
     for (let index = 1; index <= 20; index++) lengths.add(index as Index, size);
     expect(
-      [0, 1, 3 * size, 3 * size + 1, 99 * size].map((bytes) => lengths.before(10 as Index, bytes)),
+      [0, 1, 3 * size, 3 * size + 1, 99 * size].map((bytes) => lengths.indexBytesBefore(10 as Index, bytes)),
     ).toEqual([10, 9, 7, 6, 0]);
   });
 
   it('give the size of the entries after an index, including those from before a restart', () => {
     // Entries 11 to 110 have 10,000 bytes each and were applied by an earlier process. Entries 111 to 120 have 100 bytes each.
     const log = { base: cursor(1, 10), bytes: 100 * 10_000 + 10 * 100 };
-    const lengths = new LogLengths();
-    expect(lengths.after(10 as Index, log)).toBeNull();
+    const lengths = new LogSizeEstimator();
+    expect(lengths.bytesAfter(10 as Index, log)).toBeNull();
     for (let index = 111; index <= 120; index++) lengths.add(index as Index, 100);
-    expect([9, 10, 100, 110, 115, 120].map((index) => lengths.after(index as Index, log))).toEqual([
+    expect([9, 10, 100, 110, 115, 120].map((index) => lengths.bytesAfter(index as Index, log))).toEqual([
       null,
       1_001_000,
       101_000,
@@ -161,9 +161,9 @@ describe('log size estimates', () => {
   });
 
   it('take bounded memory, and stay useful however long the log becomes', () => {
-    const lengths = new LogLengths();
+    const lengths = new LogSizeEstimator();
     for (let index = 1; index <= 200_000; index++) lengths.add(index as Index, 60_000);
-    const found = lengths.before(200_000 as Index, 1_000_000_000);
+    const found = lengths.indexBytesBefore(200_000 as Index, 1_000_000_000);
     const between = (200_000 - found) * 60_000;
     expect(between).toBeGreaterThanOrEqual(1_000_000_000);
     expect(between).toBeLessThan(1_100_000_000);

@@ -1,7 +1,7 @@
 import { type Cursor, cursor, type SmaltiError } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import { Quarantine } from '../../src/checkpoints/quarantine.ts';
-import { BLANK } from '../../src/context/context.ts';
+import { UNINITIALIZED_CONSENSUS } from '../../src/context/context.ts';
 import { chunkName } from '../catch-up/support/snapshots.ts';
 
 function setup(span: number, refusals: (string | null)[] = []) {
@@ -10,7 +10,7 @@ function setup(span: number, refusals: (string | null)[] = []) {
   const entered: Cursor[] = [];
   const quarantine = new Quarantine(span, {
     context: {
-      consensus: BLANK,
+      consensus: UNINITIALIZED_CONSENSUS,
       note: (_, text) => notes.push(text),
       fail: (error) => stops.push(error),
       self: 'a' as never,
@@ -37,12 +37,12 @@ function setup(span: number, refusals: (string | null)[] = []) {
 describe('the period in which a node may not diverge twice', () => {
   it('is counted in checkpoints, and each once, however often its outcome is applied', () => {
     const { quarantine, stops, entered, diverge } = setup(3);
-    for (const index of [10, 20, 30]) quarantine.agreed(cursor(1, index));
+    for (const index of [10, 20, 30]) quarantine.countAgreed(cursor(1, index));
     diverge(cursor(1, 30));
-    quarantine.replaced();
+    quarantine.onStateReplaced();
     // The installed checkpoint is older, so the later outcomes are applied again.
-    for (const index of [10, 20, 30]) quarantine.agreed(cursor(1, index));
-    for (const index of [40, 50]) quarantine.agreed(cursor(1, index));
+    for (const index of [10, 20, 30]) quarantine.countAgreed(cursor(1, index));
+    for (const index of [40, 50]) quarantine.countAgreed(cursor(1, index));
     diverge(cursor(1, 50));
     expect(stops).toHaveLength(1);
     expect(stops[0]?.message).toContain('2 checkpoints after');
@@ -55,17 +55,17 @@ describe('the period in which a node may not diverge twice', () => {
     diverge(cursor(1, 30));
     diverge(cursor(1, 40));
     expect([stops, entered]).toEqual([[], [cursor(1, 30)]]);
-    expect(quarantine.why?.code).toBe('DIVERGED');
+    expect(quarantine.reason?.code).toBe('DIVERGED');
   });
 
   it('ends after the configured number of checkpoints', () => {
     const { quarantine, stops, diverge } = setup(3);
     diverge(cursor(1, 30));
-    quarantine.replaced();
-    for (const index of [40, 50, 60, 70]) quarantine.agreed(cursor(1, index));
+    quarantine.onStateReplaced();
+    for (const index of [40, 50, 60, 70]) quarantine.countAgreed(cursor(1, index));
     diverge(cursor(1, 70));
     expect(stops).toEqual([]);
-    expect(quarantine.why?.code).toBe('DIVERGED');
+    expect(quarantine.reason?.code).toBe('DIVERGED');
   });
 });
 

@@ -21,9 +21,9 @@ import {
 } from '@smalti/core';
 import { Simulation, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
-import type { Loaded } from '../../src/checkpoints/load.ts';
+import type { LoadedCheckpoint } from '../../src/checkpoints/load.ts';
 import { type Restored, restore } from '../../src/checkpoints/restore.ts';
-import { Applying, Script } from '../machine/support/applier-harness.ts';
+import { ApplierHarness, ScriptedLog } from '../machine/support/applier-harness.ts';
 import { ListMachine } from '../machine/support/list-machine.ts';
 import { FakeChunkStore, memoryLog } from './support/fake-chunk-store.ts';
 import { loadCheckpoint } from './support/load-checkpoint.ts';
@@ -33,32 +33,32 @@ const VOTED: HardState = { term: 7 as Term, vote: 'n1@x' as MemberKey, commit: 1
 /** A scripted list of entries, a store with two checkpoints of that script, and a log that holds all the entries. */
 class World {
   readonly sim = new Simulation();
-  readonly script: Script;
+  readonly script: ScriptedLog;
   readonly ports = this.sim.node('n').ports;
   readonly store = new FakeChunkStore(this.ports.scheduler);
   readonly machine = new ListMachine();
   readonly notes: string[] = [];
   /** The genesis entries in the node record. */
-  births: readonly Uint8Array[] = [];
+  genesisFrames: readonly Uint8Array[] = [];
   log: GroupLog = memoryLog(this.ports.scheduler);
   /** The state as it was at each checkpoint marker entry. */
-  readonly states: Applying[] = [];
+  readonly states: ApplierHarness[] = [];
 
   constructor(ids: string[]) {
-    this.script = new Script(simHasher, 1, ids);
+    this.script = new ScriptedLog(simHasher, 1, ids);
   }
 
   static async make(ids = ['n1', 'n2']): Promise<World> {
     const world = new World(ids);
     const { script, sim, store } = world;
-    for (let mark = 0; mark < 2; mark++) {
-      for (let i = 0; i < 300; i++) script.say(`${mark} ${i}`, 1 + (i % 11));
-      script.mark();
-      const state = await new Applying(script, { sim }).run(sim);
+    for (let round = 0; round < 2; round++) {
+      for (let i = 0; i < 300; i++) script.addCommand(`${round} ${i}`, 1 + (i % 11));
+      script.addMarker();
+      const state = await new ApplierHarness(script, { sim }).run(sim);
       world.states.push(state);
-      store.keep(state.captured);
+      store.storeCheckpoint(state.captured);
     }
-    for (let i = 0; i < 50; i++) script.say(`end ${i}`, 1 + (i % 11));
+    for (let i = 0; i < 50; i++) script.addCommand(`end ${i}`, 1 + (i % 11));
     world.write(script.entries);
     return world;
   }
@@ -72,11 +72,19 @@ class World {
   restore(): Restored {
     const { store, log, machine, notes, ports } = this;
     const note = (text: string) => notes.push(text);
-    const deps = { ...ports, self: 'n1' as PeerId, store, log, machine, genesisFrames: this.births, note };
+    const deps = {
+      ...ports,
+      self: 'n1' as PeerId,
+      store,
+      log,
+      machine,
+      genesisFrames: this.genesisFrames,
+      note,
+    };
     return this.sim.call<Restored>((done) => restore(deps, done));
   }
 
-  load(at: number): Loaded | null {
+  load(at: number): LoadedCheckpoint | null {
     const { store, machine, ports } = this;
     const { anchor, root } = store.list[at] as FakeChunkStore['list'][number];
     return this.sim.call((done) => loadCheckpoint({ ...ports, store, machine }, { at: anchor, root }, done));
@@ -90,7 +98,7 @@ class World {
   }
 }
 
-function itemsOf(table: SessionTable): unknown {
+function captureItems(table: SessionTable): unknown {
   const capture = table.capture();
   return capture.items(0, capture.length);
 }
@@ -99,21 +107,21 @@ describe('a loaded checkpoint', () => {
   it('equals the result of replay up to its marker', async () => {
     const world = await World.make();
     for (const [at, state] of world.states.entries()) {
-      const loaded = world.load(at) as Loaded;
+      const loaded = world.load(at) as LoadedCheckpoint;
       expect(loaded.anchor.at).toEqual(state.captured.at);
-      expect(loaded.genesisEntry.genesis).toEqual(world.script.born.genesis);
+      expect(loaded.genesisEntry.genesis).toEqual(world.script.genesisEntry.genesis);
       expect(loaded.configuration.index).toBe(1);
-      expect(itemsOf(loaded.sessions)).toEqual(itemsOf(state.applier.sessions));
+      expect(captureItems(loaded.sessions)).toEqual(captureItems(state.applier.sessions));
       world.machine.installSnapshot(loaded.machine);
       expect(world.machine.words).toEqual(state.machine.words);
       const { script, sim } = world;
       const from = { at: loaded.anchor.at, sessions: loaded.sessions };
-      const on = new Applying(script, { sim, from });
+      const on = new ApplierHarness(script, { sim, from });
       on.machine.installSnapshot(loaded.machine);
       await on.run(sim);
-      const whole = await new Applying(script, { sim }).run(sim);
-      expect(on.machine.said).toEqual(whole.machine.said);
-      expect(itemsOf(on.applier.sessions)).toEqual(itemsOf(whole.applier.sessions));
+      const whole = await new ApplierHarness(script, { sim }).run(sim);
+      expect(on.machine.items).toEqual(whole.machine.items);
+      expect(captureItems(on.applier.sessions)).toEqual(captureItems(whole.applier.sessions));
     }
   });
 
@@ -121,7 +129,7 @@ describe('a loaded checkpoint', () => {
     const world = await World.make();
     const { root, anchor } = world.store.list[1] as FakeChunkStore['list'][number];
     const { store, machine, ports } = world;
-    const load = (): Loaded | null =>
+    const load = (): LoadedCheckpoint | null =>
       world.sim.call((done) => loadCheckpoint({ ...ports, store, machine }, { at: anchor, root }, done));
     let found = 0;
     for (const [name, bytes] of [...store.chunks]) {
@@ -202,14 +210,14 @@ describe('a loaded checkpoint', () => {
     const { root, anchor } = store.list[1] as FakeChunkStore['list'][number];
     let after = 0;
     for (let finished = false; !finished; after++) {
-      let reported: Loaded | null = null;
+      let reported: LoadedCheckpoint | null = null;
       const load = loadCheckpoint({ ...ports, store, machine }, { at: anchor, root }, (_, loaded) => {
         reported = loaded;
       });
       for (let i = 0; i < after; i++) sim.step();
       finished = reported !== null;
       load.cancel();
-      (reported as Loaded | null)?.machine.release();
+      (reported as LoadedCheckpoint | null)?.machine.release();
       await sim.runFor(1_000);
       expect(reported !== null).toBe(finished);
       expect(machine.snapshotsAlive).toBe(0);
@@ -275,13 +283,13 @@ describe('a restart', () => {
     world.write(script.entries);
     world.restore();
     expect(world.log.last.index).toBe(script.last);
-    const stale = script.born.framer.seal(
+    const stale = script.genesisEntry.framer.seal(
       Array.from({ length: 700 }, () => ({ kind: EntryKind.empty, payload: new Uint8Array(0) })),
       2 as Index,
       1 as Term,
       2_000,
     );
-    world.write([script.born.entry, ...stale]);
+    world.write([script.genesisEntry.entry, ...stale]);
     world.restore();
     expect(world.log.last).toEqual({ index: 603, term: 2 });
   });
@@ -320,7 +328,7 @@ describe('a restart', () => {
     const restored = world.restore();
     expect(restored).toMatchObject({
       type: 'needs-state',
-      genesisEntry: { genesis: world.script.born.genesis },
+      genesisEntry: { genesis: world.script.genesisEntry.genesis },
       anchor: { at: { index: 603 }, root: chunk },
       why: { code: 'STORAGE_CORRUPT', details: { part: chunk } },
     });
@@ -329,7 +337,7 @@ describe('a restart', () => {
 
   it('finds the genesis entry in a checkpoint if the log no longer has it', async () => {
     const world = await World.make();
-    const { configuration } = world.script.born.genesis;
+    const { configuration } = world.script.genesisEntry.genesis;
     const changed = world.script.add(EntryKind.configuration, encodeConfiguration(configuration));
     world.write(world.script.entries);
     world.sim.call<void>((done) => world.log.prunePrefix(changed.index, done));
@@ -338,16 +346,16 @@ describe('a restart', () => {
     const restored = world.restore();
     expect(restored).toMatchObject({
       type: 'needs-state',
-      genesisEntry: { genesis: world.script.born.genesis },
+      genesisEntry: { genesis: world.script.genesisEntry.genesis },
     });
     world.damage(1);
     expect(world.restore()).toMatchObject({ type: 'needs-state', genesisEntry: { genesis: {} } });
     world.damage(0);
     expect(() => world.restore()).toThrow(expect.objectContaining({ code: 'STORAGE_CORRUPT' }));
-    const strange = entriesOfAnother(world)[0]?.frame as Uint8Array;
-    world.births = [strange];
+    const strange = entriesOfOtherCluster(world)[0]?.frame as Uint8Array;
+    world.genesisFrames = [strange];
     expect(() => world.restore()).toThrow(expect.objectContaining({ code: 'STORAGE_CORRUPT' }));
-    world.births = [new Uint8Array([1, 2, 3]), strange, world.script.born.entry.frame];
+    world.genesisFrames = [new Uint8Array([1, 2, 3]), strange, world.script.genesisEntry.entry.frame];
     expect(world.restore()).toMatchObject({ type: 'needs-state', genesisEntry: { genesis: {} } });
   });
 
@@ -381,16 +389,16 @@ describe('a restart', () => {
   it('cannot rebuild that chunk without another copy of entry 1', async () => {
     const world = await World.make();
     const { script, sim, store } = world;
-    const { configuration } = script.born.genesis;
+    const { configuration } = script.genesisEntry.genesis;
     const changed = script.add(EntryKind.configuration, encodeConfiguration(configuration));
-    script.mark();
-    const state = await new Applying(script, { sim }).run(sim);
-    store.keep(state.captured);
+    script.addMarker();
+    const state = await new ApplierHarness(script, { sim }).run(sim);
+    store.storeCheckpoint(state.captured);
     world.write(script.entries);
     sim.call<void>((done) => world.log.prunePrefix(changed.index, done));
     const chunk = world.damage(2);
     expect(world.restore()).toMatchObject({ type: 'needs-state', anchor: { root: chunk } });
-    world.births = [script.born.entry.frame];
+    world.genesisFrames = [script.genesisEntry.entry.frame];
     expect(world.restore()).toMatchObject({ type: 'needs-state', anchor: { root: chunk } });
   });
 
@@ -409,7 +417,7 @@ describe('a restart', () => {
 
   it('H35: refuses checkpoints of another cluster, and its log stays as it is', async () => {
     const world = await World.make();
-    const other = entriesOfAnother(world);
+    const other = entriesOfOtherCluster(world);
     world.write(other.slice(0, 1));
     expect(() => world.restore()).toThrow(expect.objectContaining({ code: 'STORAGE_FOREIGN' }));
     await world.sim.runFor(1_000);
@@ -419,9 +427,9 @@ describe('a restart', () => {
 
   it('H35: does not adopt another cluster’s id from damaged checkpoints', async () => {
     const world = await World.make();
-    const entries = entriesOfAnother(world);
+    const entries = entriesOfOtherCluster(world);
     world.write(entries);
-    world.births = entries.slice(0, 1).map(({ frame }) => frame);
+    world.genesisFrames = entries.slice(0, 1).map(({ frame }) => frame);
     world.sim.call<void>((done) => world.log.prunePrefix(2 as Index, done));
     for (const manifest of world.store.list) {
       const root = decodeRoot(world.store.chunks.get(manifest.root) as Uint8Array);
@@ -433,8 +441,8 @@ describe('a restart', () => {
 });
 
 /** Returns two entries of another cluster: its genesis entry and a membership change. */
-function entriesOfAnother({ script }: World): readonly Entry[] {
-  const { genesis } = script.born;
+function entriesOfOtherCluster({ script }: World): readonly Entry[] {
+  const { genesis } = script.genesisEntry;
   const cluster = 'd'.repeat(32) as ClusterId;
   const drafts = [
     { kind: EntryKind.genesis, payload: encodeGenesis({ ...genesis, cluster }) },

@@ -27,7 +27,7 @@ async function setUp(mode: Saver['mode'], odd = 'own', seesOutcome = true) {
     await world.sim.runFor(12_000);
   };
   saver.mode = mode;
-  node.odd = odd;
+  node.divergentData = odd;
   node.applies = seesOutcome;
   await write();
   if (!seesOutcome) node.advance(world.markers()[0]);
@@ -36,7 +36,7 @@ async function setUp(mode: Saver['mode'], odd = 'own', seesOutcome = true) {
   const roots = (): ChunkName[] => node.store.manifests().map(({ root }) => root);
   const restart = (nextOdd: string): void => {
     node.checkpointer.close(new SmaltiError('GROUP_CLOSED', 'the process has ended'));
-    node.odd = nextOdd;
+    node.divergentData = nextOdd;
     node.quarantined = null;
     saver.mode = 'works';
     node.begin(options);
@@ -84,7 +84,7 @@ describe('a diverged state', () => {
     restart('own');
     node.advance();
     await world.sim.runFor(1_000);
-    const diverged = node.news.find((news) => news.stage === 'diverged');
+    const diverged = node.events.find((event) => event.stage === 'diverged');
     expect([saver.saved, roots()]).toEqual([[diverged?.own], [newestAgreed().root]]);
   });
 

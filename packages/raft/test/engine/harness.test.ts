@@ -19,7 +19,7 @@ describe('the test cluster', () => {
     for (const name of ['c', 'a', 'e']) {
       if (cluster.leader !== undefined) cluster.crash(cluster.leader.name);
       cluster.elect(name);
-      for (const node of cluster.up) expect(node.engine.view.leader).toBe(cluster.node(name).key);
+      for (const node of cluster.liveNodes) expect(node.engine.view.leader).toBe(cluster.node(name).key);
       for (const node of cluster.nodes.values()) if (!node.alive) cluster.restart(node.name);
       cluster.run(100);
     }

@@ -1,8 +1,8 @@
 import type { Bond, Refusal } from '@smalti/core';
 import { expect, it } from 'vitest';
 import type { GroupComponents } from '../../src/group/components.ts';
-import { Greetings } from '../../src/group/hello-exchange.ts';
-import { Arrivals } from '../../src/group/message-router.ts';
+import { HelloExchange } from '../../src/group/hello-exchange.ts';
+import { MessageRouter } from '../../src/group/message-router.ts';
 import { Bonds, keyOfBond } from '../../src/peers/bonds.ts';
 
 it('replies to a disconnected follower are dropped, since it may never return', () => {
@@ -10,49 +10,53 @@ it('replies to a disconnected follower are dropped, since it may never return', 
   const [bonds, forgotten]: [Bonds, string[]] = [new Bonds(), []];
   const deps = {
     bonds,
-    nodeState: { followed: null },
+    nodeState: { lastLeaderKey: null },
     platform: { logger: { info: nothing } },
-    memory: { left: nothing },
+    memory: { unbonded: nothing },
     presences: { unbonded: nothing },
     membership: { unbonded: nothing },
     events: { emit: nothing },
     ownCluster: { check: nothing },
-    questions: { left: nothing },
+    questions: { unbonded: nothing },
     topics: { unbonded: nothing },
-    syncChannels: { of: () => ({ close: nothing }) },
+    syncChannels: { forBond: () => ({ close: nothing }) },
     proposals: { forget: (peer: string) => forgotten.push(peer) },
     sync: null,
     replica: null,
     wake: nothing,
   };
-  const arrivals = new Arrivals(deps as Partial<Record<keyof GroupComponents, unknown>> as GroupComponents);
-  const bondOf = (boot: string): Bond =>
+  const router = new MessageRouter(
+    deps as Partial<Record<keyof GroupComponents, unknown>> as GroupComponents,
+  );
+  const createBond = (boot: string): Bond =>
     ({ peer: { id: 'n2', incarnation: 'ab'.repeat(16), boot, address: '' } }) as Partial<Bond> as Bond;
-  const [old, bond] = [bondOf('1'), bondOf('2')];
+  const [old, bond] = [createBond('1'), createBond('2')];
   for (const each of [old, bond]) bonds.add(each);
   const lost = { code: 'LINK_LOST', detail: 'gone', address: '', claimed: null } as Refusal;
   // A new peer connection has replaced the old one, and pending replies now use the new connection.
-  arrivals.unbonded(old, lost);
+  router.unbonded(old, lost);
   expect(forgotten).toEqual([]);
-  arrivals.unbonded(bond, lost);
+  router.unbonded(bond, lost);
   expect(forgotten).toEqual([keyOfBond(bond)]);
 });
 
 it('questions and their answers reach only the intended member', () => {
-  const heard: unknown[] = [];
+  const calls: unknown[] = [];
   const bond = {} as Bond;
   const deps = {
-    health: { over: false },
+    health: { isEnded: false },
     wire: {
-      open: (_: Bond, bytes: Uint8Array) => ({ type: bytes.length === 1 ? 'question' : 'question-reply' }),
+      decode: (_: Bond, bytes: Uint8Array) => ({ type: bytes.length === 1 ? 'question' : 'question-reply' }),
     },
-    greetings: { areOver: () => true },
-    questions: { receive: (_: Bond, body: unknown) => heard.push(body) },
+    hellos: { isComplete: () => true },
+    questions: { receive: (_: Bond, body: unknown) => calls.push(body) },
     replica: null,
   };
-  const arrivals = new Arrivals(deps as Partial<Record<keyof GroupComponents, unknown>> as GroupComponents);
-  for (const length of [1, 2]) arrivals.message(bond, 'control', new Uint8Array(length));
-  expect(heard).toEqual([{ type: 'question' }, { type: 'question-reply' }]);
+  const router = new MessageRouter(
+    deps as Partial<Record<keyof GroupComponents, unknown>> as GroupComponents,
+  );
+  for (const length of [1, 2]) router.message(bond, 'control', new Uint8Array(length));
+  expect(calls).toEqual([{ type: 'question' }, { type: 'question-reply' }]);
 });
 
 it('a refusal is emitted, and kept for the status', () => {
@@ -63,9 +67,11 @@ it('a refusal is emitted, and kept for the status', () => {
     ownCluster: { refused: () => {} },
     events: { emit: (event: unknown) => reported.push(event) },
   };
-  const arrivals = new Arrivals(deps as Partial<Record<keyof GroupComponents, unknown>> as GroupComponents);
+  const router = new MessageRouter(
+    deps as Partial<Record<keyof GroupComponents, unknown>> as GroupComponents,
+  );
   const refusal = { code: 'BAD_PROOF', detail: 'another key', address: 'b:1', claimed: null } as Refusal;
-  arrivals.refused(refusal);
+  router.refused(refusal);
   expect(reported).toEqual([{ type: 'refused', refusal }]);
   expect(bonds.refusals).toEqual([{ ...refusal, at: 7, times: 1 }]);
 });
@@ -75,12 +81,12 @@ it('calls that wait for a leader are retried as soon as a peer connects', () => 
   let released = 0;
   const deps = {
     bonds: new Bonds(),
-    nodeState: { followed: null },
-    greetings: { greet: () => false, isEphemeral: () => false },
+    nodeState: { lastLeaderKey: null },
+    hellos: { sendHello: () => false, isEphemeral: () => false },
     presences: { closeIfTooOld: () => false, bonded: nothing },
     proposals: { forget: nothing },
     platform: { logger: { info: nothing } },
-    marks: { sendMarks: nothing },
+    generations: { sendGenerations: nothing },
     topics: { bonded: nothing },
     memory: { sendReport: nothing },
     membership: { bonded: nothing },
@@ -88,21 +94,23 @@ it('calls that wait for a leader are retried as soon as a peer connects', () => 
     ownCluster: { sendGenesisEntry: nothing, check: nothing },
     sync: null,
     replica: null,
-    release: () => {
+    retryHeldCalls: () => {
       released += 1;
     },
   };
-  const arrivals = new Arrivals(deps as Partial<Record<keyof GroupComponents, unknown>> as GroupComponents);
+  const router = new MessageRouter(
+    deps as Partial<Record<keyof GroupComponents, unknown>> as GroupComponents,
+  );
   const peer = { id: 'n2', incarnation: 'ab'.repeat(16), boot: '1', address: '' };
-  arrivals.bonded({ peer } as Partial<Bond> as Bond);
+  router.bonded({ peer } as Partial<Bond> as Bond);
   expect(released).toBe(1);
 });
 
 it('late messages on a replaced bond are ignored, as is a second hello', () => {
-  const heard: string[] = [];
-  const hear = (what: string) => () => heard.push(what);
+  const calls: string[] = [];
+  const record = (what: string) => () => calls.push(what);
   const bonds = new Bonds();
-  const greetings = new Greetings(
+  const hellos = new HelloExchange(
     {} as never,
     () => ({ founders: [] }),
     {} as never,
@@ -110,30 +118,32 @@ it('late messages on a replaced bond are ignored, as is a second hello', () => {
   );
   const bodies = [{ type: 'greeting' }, { type: 'forward' }];
   const deps = {
-    health: { over: false },
+    health: { isEnded: false },
     bonds,
-    greetings,
-    wire: { open: (_: Bond, [body]: Uint8Array) => bodies[body ?? 0] },
-    marks: { greeted: hear('greeting') },
-    proposals: { receive: hear('forward') },
-    replica: { driver: { step: hear('objection') } },
+    hellos,
+    wire: { decode: (_: Bond, [body]: Uint8Array) => bodies[body ?? 0] },
+    generations: { checkHello: record('greeting') },
+    proposals: { receive: record('forward') },
+    replica: { driver: { step: record('objection') } },
     wake: () => {},
   };
-  const arrivals = new Arrivals(deps as Partial<Record<keyof GroupComponents, unknown>> as GroupComponents);
+  const router = new MessageRouter(
+    deps as Partial<Record<keyof GroupComponents, unknown>> as GroupComponents,
+  );
   const [old, bond] = ['1', '2'].map((boot) => {
     const peer = { id: 'n2', incarnation: 'ab'.repeat(16), boot, address: '' };
     return { peer, protocol: 2 } as Partial<Bond> as Bond;
   }) as [Bond, Bond];
   for (const each of [old, bond]) {
     bonds.add(each);
-    greetings.received(each, {} as never);
+    hellos.received(each, {} as never);
   }
-  const say = (over: Bond): void => {
-    arrivals.objected(over);
-    for (const body of bodies.keys()) arrivals.message(over, 'control', Uint8Array.of(body));
+  const say = (isEnded: Bond): void => {
+    router.objected(isEnded);
+    for (const body of bodies.keys()) router.message(isEnded, 'control', Uint8Array.of(body));
   };
   say(old);
-  expect(heard).toEqual([]);
+  expect(calls).toEqual([]);
   say(bond);
-  expect(heard).toEqual(['objection', 'forward']);
+  expect(calls).toEqual(['objection', 'forward']);
 });

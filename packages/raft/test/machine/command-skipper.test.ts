@@ -14,19 +14,19 @@ import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { GroupError } from '../../src/api/errors.ts';
 import type { SkipOptions, SkippedCommand } from '../../src/api/skips.ts';
-import { BLANK, type Consensus } from '../../src/context/context.ts';
+import { type Consensus, UNINITIALIZED_CONSENSUS } from '../../src/context/context.ts';
 import type { PeerView } from '../../src/engine/view.ts';
 import type { MachineFailure } from '../../src/machine/applier.ts';
 import { CommandSkipper } from '../../src/machine/command-skipper.ts';
 import { SkipsInLog } from '../../src/machine/skips-in-log.ts';
-import { Reports } from '../../src/members/member-reports.ts';
+import { MemberReports } from '../../src/members/member-reports.ts';
 import { configuration, key } from '../engine/support/members.ts';
-import { Script } from './support/applier-harness.ts';
+import { ScriptedLog } from './support/applier-harness.ts';
 
 /** Returns n1's view of its group. */
-function consensusOf(world: World): Consensus {
+function createConsensus(world: World): Consensus {
   return {
-    ...BLANK,
+    ...UNINITIALIZED_CONSENSUS,
     get leads() {
       return world.leads;
     },
@@ -46,7 +46,7 @@ function consensusOf(world: World): Consensus {
       return world.commit;
     },
     termAt: (index) => world.script.entries[index - 1]?.term,
-    peerOf: (member) => ({ responsive: member !== key(world.unheard) }) as PeerView,
+    peerOf: (member) => ({ responsive: member !== key(world.unresponsive) }) as PeerView,
   };
 }
 
@@ -54,13 +54,13 @@ function consensusOf(world: World): Consensus {
 class World {
   readonly sim = new Simulation();
   readonly ports = this.sim.node('n1').ports;
-  readonly script = new Script(this.ports.hasher);
-  readonly poison = this.script.say('poison');
+  readonly script = new ScriptedLog(this.ports.hasher);
+  readonly poison = this.script.addCommand('poison');
   readonly name = nameOfEntry(this.poison);
   leads = true;
   accepts = true;
   changing = false;
-  unheard = 'n9';
+  unresponsive = 'n9';
   term = 2 as Term;
   commit = this.poison.index;
   members: Configuration = configuration(['n1', 'n2'], ['n3']);
@@ -68,11 +68,14 @@ class World {
     at: { index: this.name.index, term: this.name.term },
     command: this.name,
   };
-  readonly told: SkippedCommand[] = [];
-  readonly ends: (SkippedCommand | string)[] = [];
-  readonly consensus: Consensus = consensusOf(this);
+  readonly reportedSkips: SkippedCommand[] = [];
+  readonly outcomes: (SkippedCommand | string)[] = [];
+  readonly consensus: Consensus = createConsensus(this);
   readonly skipsInLog = new SkipsInLog(this.consensus);
-  readonly reports = new Reports({ consensus: this.consensus, send: () => true, wake: () => {} }, 1_000);
+  readonly reports = new MemberReports(
+    { consensus: this.consensus, send: () => true, wake: () => {} },
+    1_000,
+  );
   readonly skipper = new CommandSkipper(
     this.skipsInLog,
     {
@@ -89,14 +92,14 @@ class World {
     },
     this,
     this.reports,
-    (skipped) => this.told.push(skipped),
+    (skipped) => this.reportedSkips.push(skipped),
   );
 
   constructor() {
-    this.hear('n2', 'n3');
+    this.receiveReport('n2', 'n3');
   }
 
-  hear(...names: string[]): void {
+  receiveReport(...names: string[]): void {
     for (const name of names) this.failed(name, this.name);
   }
 
@@ -107,9 +110,9 @@ class World {
 
   ask(options: Partial<SkipOptions> = {}, index: number = this.name.index): void {
     this.skipper.skip(index, { reason: 'why', ...options }).then(
-      (skipped) => this.ends.push(skipped),
+      (skipped) => this.outcomes.push(skipped),
       ({ code, details }: SmaltiError) =>
-        this.ends.push(code === 'SKIP_REFUSED' ? String(details.reason) : code),
+        this.outcomes.push(code === 'SKIP_REFUSED' ? String(details.reason) : code),
     );
   }
 
@@ -117,7 +120,7 @@ class World {
   async asked(options: Partial<SkipOptions> = {}, index?: number): Promise<unknown> {
     this.ask(options, index);
     await this.sim.runFor(1);
-    return this.ends.shift() ?? null;
+    return this.outcomes.shift() ?? null;
   }
 
   commitTo(index: number): void {
@@ -141,16 +144,16 @@ describe('a request that the leader skip a command', () => {
     world.commitTo(3);
     await world.sim.runFor(1);
     const skipped = { entry: { index: 2, term: 2 }, at, by: 'n1', reason: 'why' };
-    expect(world.ends).toEqual([skipped, skipped]);
-    expect(world.told).toEqual([skipped]);
+    expect(world.outcomes).toEqual([skipped, skipped]);
+    expect(world.reportedSkips).toEqual([skipped]);
     expect(world.skipper.skipped).toEqual([skipped]);
     expect(world.skipper.failure).toMatchObject({ skippable: true, skippedBy: at });
     expect(world.skipper.holdsReads).toBe(false);
     world.commitTo(4);
-    expect(world.told.length).toBe(1);
+    expect(world.reportedSkips.length).toBe(1);
     // The skip completes regardless of which node leads by then.
     world.leads = false;
-    world.ends.length = 0;
+    world.outcomes.length = 0;
     expect(await world.asked()).toEqual(skipped);
   });
 
@@ -158,7 +161,7 @@ describe('a request that the leader skip a command', () => {
     ['a voter has not reported', 'not-all-failed', (world) => world.reports.bonded(key('n2'))],
     ['a learner has not reported', 'not-all-failed', (world) => world.reports.bonded(key('n3'))],
     ['a member reports that its machine works', 'not-all-failed', (world) => world.failed('n2', null)],
-    ['a member has been silent lately', 'not-all-failed', (world) => (world.unheard = 'n3')],
+    ['a member has been silent lately', 'not-all-failed', (world) => (world.unresponsive = 'n3')],
     ['the reports are of another term', 'not-all-failed', (world) => (world.term = 3 as Term)],
     [
       'a member has failed at an entry of another term',
@@ -224,10 +227,10 @@ describe('a request that the leader skip a command', () => {
     const world = new World();
     world.reports.bonded(key('n2'));
     world.leads = false;
-    world.hear('n2');
+    world.receiveReport('n2');
     world.leads = true;
     expect(await world.asked()).toBe('not-all-failed');
-    world.hear('n2');
+    world.receiveReport('n2');
     expect(await world.asked()).toBeNull();
     expect(world.written.length).toBe(1);
   });
@@ -239,7 +242,7 @@ describe('a request that the leader skip a command', () => {
     world.script.entries.push({ ...entry, term: 3 as Term });
     world.commitTo(3);
     await world.sim.runFor(1);
-    expect(world.ends).toEqual(['overtaken']);
+    expect(world.outcomes).toEqual(['overtaken']);
     expect(world.skipper.skipped).toEqual([]);
   });
 
@@ -254,6 +257,6 @@ describe('a request that the leader skip a command', () => {
     world.skipper.close(new GroupError('GROUP_CLOSED', 'closed'));
     world.ask();
     await world.sim.runFor(1);
-    expect(world.ends).toEqual(['TIMEOUT', 'ABORTED', 'GROUP_CLOSED', 'GROUP_CLOSED']);
+    expect(world.outcomes).toEqual(['TIMEOUT', 'ABORTED', 'GROUP_CLOSED', 'GROUP_CLOSED']);
   });
 });

@@ -9,8 +9,8 @@ import {
 import { Simulation, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import type { Settlement } from '../../src/calls/request.ts';
-import { answerFor, resultsFor } from '../../src/machine/result-copies.ts';
-import { Applying, keyNumber, Script } from './support/applier-harness.ts';
+import { copyAnswer, copyResults } from '../../src/machine/result-copies.ts';
+import { ApplierHarness, keyNumber, ScriptedLog } from './support/applier-harness.ts';
 import { ListMachine } from './support/list-machine.ts';
 
 interface Outcome {
@@ -21,11 +21,11 @@ interface Outcome {
 /** Returns a replica whose state machine uses `apply`, and the results that callers receive for command 1 of a session. */
 function replica(apply: () => unknown, results: Codec<unknown> = jsonCodec()) {
   const sim = new Simulation();
-  const script = new Script(simHasher);
+  const script = new ScriptedLog(simHasher);
   const machine = Object.assign(new ListMachine(), { apply, results });
-  const one = new Applying(script, { sim, machine: machine as never });
+  const one = new ApplierHarness(script, { sim, machine: machine as never });
   const id = { session: sessionIdOf(keyNumber(1)), sequence: 1 };
-  const entry = script.say('once');
+  const entry = script.addCommand('once');
   const send = async (): Promise<Outcome> => {
     let reported: Outcome | null = null;
     one.commands.send(
@@ -37,11 +37,11 @@ function replica(apply: () => unknown, results: Codec<unknown> = jsonCodec()) {
         reported = { error, results: settlement?.results };
       },
     );
-    one.commands.take(1, 1);
+    one.commands.dequeue(1, 1);
     // The result is the same no matter how many times the command is in the log.
-    if (one.applier.at.index > 1) script.again(entry);
+    if (one.applier.at.index > 1) script.addDuplicate(entry);
     await one.run(sim);
-    if (reported === null) throw new Error('nobody was told');
+    if (reported === null) throw new Error('no result was reported');
     return reported;
   };
   return { one, send };
@@ -88,40 +88,40 @@ describe('results for callers share no data with the state', () => {
   it('unless the machine declares them fresh, or they are immutable', async () => {
     const machine = { results: jsonCodec<unknown>() };
     const constant = Object.freeze({ kind: 'ok' });
-    expect(answerFor(machine, user)).toEqual(user);
-    expect(answerFor(machine, user)).not.toBe(user);
-    expect(answerFor({ ...machine, freshResults: true }, user)).toBe(user);
-    expect(answerFor(machine, constant)).toBe(constant);
+    expect(copyAnswer(machine, user)).toEqual(user);
+    expect(copyAnswer(machine, user)).not.toBe(user);
+    expect(copyAnswer({ ...machine, freshResults: true }, user)).toBe(user);
+    expect(copyAnswer(machine, constant)).toBe(constant);
     const shallow = Object.freeze({ user });
-    expect(answerFor(machine, shallow)).not.toBe(shallow);
+    expect(copyAnswer(machine, shallow)).not.toBe(shallow);
     const results = [1, user];
-    const given = resultsFor(machine, results, encodeResults(results, machine.results));
+    const given = copyResults(machine, results, encodeResults(results, machine.results));
     expect(given).toEqual(results);
     expect(given[1]).not.toBe(user);
-    expect(resultsFor({ ...machine, freshResults: true }, results, new Uint8Array())).toBe(results);
+    expect(copyResults({ ...machine, freshResults: true }, results, new Uint8Array())).toBe(results);
     const bytes = Uint8Array.of(1);
-    expect(answerFor({ results: bytesCodec }, bytes)).not.toBe(bytes);
+    expect(copyAnswer({ results: bytesCodec }, bytes)).not.toBe(bytes);
   });
 
   it('and a query whose answer cannot be encoded fails', () => {
-    expect(() => answerFor({ results: jsonCodec<unknown>() }, { a: 1n })).toThrow(
+    expect(() => copyAnswer({ results: jsonCodec<unknown>() }, { a: 1n })).toThrow(
       expect.objectContaining({ code: 'ENCODING', outcome: 'none' }),
     );
   });
 });
 
 it('a query may return undefined through jsonCodec', () => {
-  expect(answerFor({ results: jsonCodec<void>() }, undefined)).toBeUndefined();
+  expect(copyAnswer({ results: jsonCodec<void>() }, undefined)).toBeUndefined();
 });
 
 it('an empty command that release 0.2.0 committed through jsonCodec is replayed as undefined', async () => {
   const sim = new Simulation();
-  const script = new Script(simHasher);
+  const script = new ScriptedLog(simHasher);
   const applied: unknown[] = [];
   const apply = (command: unknown): string => String(applied.push(command));
   const machine = Object.assign(new ListMachine(), { apply, commands: jsonCodec() });
-  const one = new Applying(script, { sim, machine: machine as never });
-  script.say('');
+  const one = new ApplierHarness(script, { sim, machine: machine as never });
+  script.addCommand('');
   await one.run(sim);
   expect([applied, one.failures]).toEqual([[undefined], []]);
 });
@@ -142,7 +142,7 @@ it.each([
 
 it('a machine that returns a promise is stopped before its state is used', async () => {
   const { one, send } = replica(() => Promise.resolve(1));
-  await expect(send()).rejects.toThrow('nobody was told');
+  await expect(send()).rejects.toThrow('no result was reported');
   expect(one.failures).toEqual([
     expect.objectContaining({ message: expect.stringContaining('returned a promise') }),
   ]);

@@ -16,13 +16,13 @@ import {
 import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { SkipsInLog } from '../../src/machine/skips-in-log.ts';
-import { Script } from './support/applier-harness.ts';
+import { ScriptedLog } from './support/applier-harness.ts';
 
 /** A log and the record of its skip entries. */
 class World {
   readonly sim = new Simulation();
   readonly ports = this.sim.node('n1').ports;
-  readonly script = new Script(this.ports.hasher);
+  readonly script = new ScriptedLog(this.ports.hasher);
   /** The terms of entries that have been removed from the log or replaced. */
   readonly terms = new Map<number, Term | undefined>();
   commit = 1;
@@ -45,7 +45,7 @@ const cursorOf = ({ index, term }: Entry): Cursor => ({ index, term });
 describe('a skip in the log', () => {
   it('applies only to the entry with that index, term and checksum', () => {
     const world = new World();
-    const entry = world.script.say('one');
+    const entry = world.script.addCommand('one');
     const name = nameOfEntry(entry);
     world.commit = 9;
     world.skip({ ...name, term: (name.term + 1) as Term });
@@ -58,34 +58,34 @@ describe('a skip in the log', () => {
 
   it('blocks applying until it is committed or truncated', () => {
     const world = new World();
-    const entry = world.script.say('one');
+    const entry = world.script.addCommand('one');
     const added = world.skip(nameOfEntry(entry));
     expect(world.skipsInLog.find(entry)).toBe('wait');
-    expect(world.skipsInLog.isOpen).toBe(true);
+    expect(world.skipsInLog.hasUncommittedSkip).toBe(true);
     expect(world.skipsInLog.committed).toEqual([]);
-    expect(world.skipsInLog.of(entry.index)).toMatchObject({ at: cursorOf(added) });
+    expect(world.skipsInLog.firstSkipFor(entry.index)).toMatchObject({ at: cursorOf(added) });
     // Another leader has written a different entry at that index, or none yet.
     for (const term of [3 as Term, undefined]) {
       world.terms.set(added.index, term);
       expect(world.skipsInLog.find(entry)).toBeNull();
-      expect(world.skipsInLog.isOpen).toBe(false);
-      expect(world.skipsInLog.of(entry.index)).toBeNull();
+      expect(world.skipsInLog.hasUncommittedSkip).toBe(false);
+      expect(world.skipsInLog.firstSkipFor(entry.index)).toBeNull();
     }
     world.terms.delete(added.index);
     world.commit = added.index;
     expect(world.skipsInLog.find(entry)).toMatchObject({ at: cursorOf(added) });
-    expect(world.skipsInLog.isOpen).toBe(false);
+    expect(world.skipsInLog.hasUncommittedSkip).toBe(false);
     expect(world.skipsInLog.committed).toMatchObject([{ at: cursorOf(added) }]);
   });
 
   it('H47: stops a node that has applied the command, but not one that skipped it or started after it', () => {
     const world = new World();
     const { skipsInLog } = world;
-    const entry = world.script.say('one');
+    const entry = world.script.addCommand('one');
     const added = world.skip(nameOfEntry(entry));
-    const check = (): void => skipsInLog.checkPassedOver(added);
+    const check = (): void => skipsInLog.checkSkipped(added);
     expect(check).toThrow(expect.objectContaining({ code: 'DIVERGED', details: { index: entry.index } }));
-    skipsInLog.passOver(entry.index);
+    skipsInLog.recordSkipped(entry.index);
     expect(check).not.toThrow();
     skipsInLog.appliesFrom(entry.index);
     expect(check).not.toThrow();
@@ -93,9 +93,9 @@ describe('a skip in the log', () => {
 
   it('spans the entries between the command and itself, while it is in the log', () => {
     const world = new World();
-    world.script.say('before');
-    const entry = world.script.say('one');
-    world.script.say('two');
+    world.script.addCommand('before');
+    const entry = world.script.addCommand('one');
+    world.script.addCommand('two');
     const added = world.skip(nameOfEntry(entry));
     const across = (): boolean[] =>
       [-1, 0, 1, 2].map((more) => world.skipsInLog.skipsAcross((entry.index + more) as Index));
@@ -106,7 +106,7 @@ describe('a skip in the log', () => {
 
   it('is the first one, if there are several', () => {
     const world = new World();
-    const entry = world.script.say('one');
+    const entry = world.script.addCommand('one');
     const first = world.skip(nameOfEntry(entry));
     world.skip(nameOfEntry(entry));
     world.commit = first.index;
@@ -116,10 +116,10 @@ describe('a skip in the log', () => {
   it('is found in the initial log, even while more is written', async () => {
     const world = new World();
     const { script, sim, ports } = world;
-    const entry = script.say('one');
+    const entry = script.addCommand('one');
     const skip = { entry: nameOfEntry(entry), by: toPeerId('n2'), reason: 'why' };
     const old = script.add(EntryKind.skip, encodeSkip(skip));
-    const later = script.say('two');
+    const later = script.addCommand('two');
     const last = cursorOf(later);
     const ends: unknown[] = [];
     const read = (
@@ -130,11 +130,11 @@ describe('a skip in the log', () => {
     ) => ports.scheduler.nextTurn(() => done(null, script.entries.slice(first - 1, Math.min(first, to))));
     const log = { base: ORIGIN, last, read } as never;
     world.skipsInLog.search({ log, scheduler: ports.scheduler }, 0 as Index, (error) => ends.push(error));
-    expect(world.skipsInLog.complete).toBe(false);
+    expect(world.skipsInLog.isSearchComplete).toBe(false);
     const newer = world.skip(nameOfEntry(later));
     await sim.runFor(100);
     expect(ends).toEqual([null]);
-    expect(world.skipsInLog.complete).toBe(true);
+    expect(world.skipsInLog.isSearchComplete).toBe(true);
     world.commit = newer.index;
     expect(world.skipsInLog.committed.map(({ at }) => at)).toEqual([cursorOf(old), cursorOf(newer)]);
   });
@@ -149,7 +149,7 @@ describe('a skip in the log', () => {
       ends.push(error),
     );
     expect(ends).toEqual([broken]);
-    expect(world.skipsInLog.complete).toBe(false);
+    expect(world.skipsInLog.isSearchComplete).toBe(false);
   });
 
   it('shows which checkpoints are agreed', () => {
@@ -174,8 +174,8 @@ describe('the agreed checkpoint in the log', () => {
   it('is the newest committed one whose marker directly precedes its outcome', () => {
     const world = new World();
     const root = toChunkName('ab'.repeat(32));
-    const mark = (): Entry => {
-      const marker = world.script.mark();
+    const addMarker = (): Entry => {
+      const marker = world.script.addMarker();
       world.skipsInLog.written([marker]);
       return marker;
     };
@@ -186,14 +186,14 @@ describe('the agreed checkpoint in the log', () => {
       world.skipsInLog.written([added]);
       return added;
     };
-    const first = mark();
+    const first = addMarker();
     const agreed = close(first, 'agreed');
     expect(world.skipsInLog.newestAgreed).toBeNull();
     world.commit = agreed.index;
     expect(world.skipsInLog.newestAgreed).toEqual({ at: cursorOf(first), root });
-    close(mark(), 'disputed');
-    const passed = mark();
-    mark();
+    close(addMarker(), 'disputed');
+    const passed = addMarker();
+    addMarker();
     world.commit = close(passed, 'agreed').index;
     expect(world.skipsInLog.newestAgreed).toEqual({ at: cursorOf(first), root });
   });

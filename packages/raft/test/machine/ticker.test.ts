@@ -1,14 +1,14 @@
 import type { Entry, Index, Term } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
 import { expect, it, vi } from 'vitest';
-import { BLANK } from '../../src/context/context.ts';
+import { UNINITIALIZED_CONSENSUS } from '../../src/context/context.ts';
 import { Ticker } from '../../src/machine/ticker.ts';
 
 it('a machine that throws in nextDeadline is not asked again, even from the failure callback', () => {
   const term = 2 as Term;
   const context = {
     platform: new Simulation().node('a').ports as never,
-    consensus: { ...BLANK, leads: true, term },
+    consensus: { ...UNINITIALIZED_CONSENSUS, leads: true, term },
     applied: () => ({ index: 7 as Index, term }),
     propose: () => null,
     wake: () => {},
@@ -35,7 +35,7 @@ it.each([
 ])('a read is not held up by a node that %s, whatever was applied', (_, leads, machine) => {
   const context = {
     platform: new Simulation().node('a').ports as never,
-    consensus: { ...BLANK, leads, term: 3 as Term, groupTime: 7 },
+    consensus: { ...UNINITIALIZED_CONSENSUS, leads, term: 3 as Term, groupTime: 7 },
     applied: () => ({ index: 7 as Index, term: 2 as Term }),
     propose: () => null,
     wake: () => {},
@@ -50,20 +50,26 @@ it('a leader checks once at the end of a turn, however much was applied', () => 
   const looks = vi.spyOn(ports.scheduler, 'endOfTurn');
   const context = {
     platform: ports as never,
-    consensus: { ...BLANK, leads: true },
+    consensus: { ...UNINITIALIZED_CONSENSUS, leads: true },
     applied: () => ({ index: 7 as Index, term: 2 as Term }),
     propose: () => null,
     wake: () => {},
   };
   const ticker = new Ticker({ nextDeadline: () => 0 }, context, () => {});
-  for (let i = 0; i < 3; i++) ticker.changed();
+  for (let i = 0; i < 3; i++) ticker.schedulePoll();
   expect(looks).toHaveBeenCalledTimes(1);
 });
 
 it('a tick that another leader truncated is not awaited when this node leads again', async () => {
   const sim = new Simulation();
   const proposed: number[] = [];
-  const consensus = { ...BLANK, leads: true, term: 2 as Term, groupTime: 7, termAt: () => 2 as Term };
+  const consensus = {
+    ...UNINITIALIZED_CONSENSUS,
+    leads: true,
+    term: 2 as Term,
+    groupTime: 7,
+    termAt: () => 2 as Term,
+  };
   const context = {
     platform: sim.node('a').ports as never,
     consensus,
@@ -76,7 +82,7 @@ it('a tick that another leader truncated is not awaited when this node leads aga
   };
   const ticker = new Ticker({ nextDeadline: () => 0 }, context, () => {});
   const look = async (): Promise<void> => {
-    ticker.changed();
+    ticker.schedulePoll();
     await sim.runFor(100);
   };
   await look();

@@ -12,9 +12,9 @@ import {
 import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { Retry } from '../../src/async/retry.ts';
-import { BLANK } from '../../src/context/context.ts';
+import { UNINITIALIZED_CONSENSUS } from '../../src/context/context.ts';
 import { VersionRaiser } from '../../src/machine/version-raiser.ts';
-import { Reports } from '../../src/members/member-reports.ts';
+import { MemberReports } from '../../src/members/member-reports.ts';
 import { configuration, key } from '../engine/support/members.ts';
 
 const REPEAT_MS = 200;
@@ -25,19 +25,19 @@ class World {
   leads = true;
   term = 2 as Term;
   leader: string | null = null;
-  inForce = 1;
+  activeVersion = 1;
   applied: Cursor = cursor(2, 10);
   members: Configuration = configuration(['n1', 'n2', 'n3']);
   accepts = true;
   readonly written: number[] = [];
   readonly notes: string[] = [];
-  readonly reports: Reports;
+  readonly reports: MemberReports;
   readonly raiser: VersionRaiser;
 
   constructor(newest = 3) {
     const world = this;
     const consensus = {
-      ...BLANK,
+      ...UNINITIALIZED_CONSENSUS,
       get leads() {
         return world.leads;
       },
@@ -52,9 +52,9 @@ class World {
       },
     };
     const version = {
-      known: { newest, oldest: 1 },
-      get now() {
-        return world.inForce;
+      supported: { newest, oldest: 1 },
+      get current() {
+        return world.activeVersion;
       },
     };
     const context = {
@@ -67,11 +67,11 @@ class World {
       wake: () => this.raiser.poll(),
     };
     const again = new Retry(this.sim.node('n1').ports.clock, REPEAT_MS, () => this.raiser.poll());
-    this.reports = new Reports(context, REPEAT_MS);
+    this.reports = new MemberReports(context, REPEAT_MS);
     this.raiser = new VersionRaiser(context, version, this.reports, again);
   }
 
-  hear(name: string, machine: number): void {
+  receiveReport(name: string, machine: number): void {
     this.reports.received(key(name), { cut: null, format: 0, machine, wanted: 0 as Index, failed: null });
   }
 
@@ -87,24 +87,24 @@ class World {
 describe('a leader', () => {
   it('raises the version to what every member supports, once all have reported', () => {
     const world = new World();
-    world.hear('n2', 3);
+    world.receiveReport('n2', 3);
     expect(world.written).toEqual([]);
-    world.hear('n3', 2);
+    world.receiveReport('n3', 2);
     expect(world.written).toEqual([2]);
     expect(world.notes).toEqual(['every member supports version 2 of the state machine: activating it']);
   });
 
   it('writes no second entry while one is unapplied, and none for the version in force', () => {
     const world = new World();
-    for (const name of ['n2', 'n3']) world.hear(name, 2);
-    world.hear('n3', 3);
-    world.hear('n2', 3);
+    for (const name of ['n2', 'n3']) world.receiveReport(name, 2);
+    world.receiveReport('n3', 3);
+    world.receiveReport('n2', 3);
     expect(world.written).toEqual([2]);
-    [world.applied, world.inForce] = [cursor(2, 11), 2];
+    [world.applied, world.activeVersion] = [cursor(2, 11), 2];
     world.raiser.poll();
     world.raiser.poll();
     expect(world.written).toEqual([2, 3]);
-    [world.applied, world.inForce] = [cursor(2, 12), 3];
+    [world.applied, world.activeVersion] = [cursor(2, 12), 3];
     world.raiser.poll();
     expect(world.written).toEqual([2, 3]);
   });
@@ -112,15 +112,15 @@ describe('a leader', () => {
   it('waits for learners and outgoing voters, and for no other node', () => {
     const world = new World();
     world.members = configuration(['n1', 'n2'], ['n4'], ['n1', 'n3']);
-    for (const name of ['n2', 'n3', 'n5']) world.hear(name, 2);
+    for (const name of ['n2', 'n3', 'n5']) world.receiveReport(name, 2);
     expect(world.written).toEqual([]);
-    world.hear('n4', 1);
+    world.receiveReport('n4', 1);
     expect(world.written).toEqual([]);
-    world.hear('n4', 2);
+    world.receiveReport('n4', 2);
     expect(world.written).toEqual([2]);
     const joint = new World();
     joint.members = configuration(['n1', 'n2'], [], ['n1', 'n3']);
-    joint.hear('n2', 2);
+    joint.receiveReport('n2', 2);
     expect(joint.written).toEqual([]);
   });
 
@@ -128,22 +128,22 @@ describe('a leader', () => {
     'forgets a member’s report when it is %s, as it may run another program now',
     (change) => {
       const world = new World();
-      world.hear('n2', 2);
+      world.receiveReport('n2', 2);
       world.reports[change](key('n2'));
-      world.hear('n3', 2);
+      world.receiveReport('n3', 2);
       expect(world.written).toEqual([]);
-      world.hear('n2', 2);
+      world.receiveReport('n2', 2);
       expect(world.written).toEqual([2]);
     },
   );
 
   it('ignores reports of another term, and waits until it has applied an entry of its own', () => {
     const world = new World();
-    world.hear('n2', 2);
+    world.receiveReport('n2', 2);
     world.term = 3 as Term;
-    world.hear('n3', 2);
+    world.receiveReport('n3', 2);
     expect(world.written).toEqual([]);
-    world.hear('n2', 2);
+    world.receiveReport('n2', 2);
     expect(world.written).toEqual([]);
     world.applied = cursor(3, 11);
     world.raiser.poll();
@@ -153,7 +153,7 @@ describe('a leader', () => {
   it('ignores reports while it does not lead', () => {
     const world = new World();
     world.leads = false;
-    for (const name of ['n2', 'n3']) world.hear(name, 2);
+    for (const name of ['n2', 'n3']) world.receiveReport(name, 2);
     world.leads = true;
     world.raiser.poll();
     expect(world.written).toEqual([]);
@@ -162,7 +162,7 @@ describe('a leader', () => {
   it('retries a proposal that failed', async () => {
     const world = new World();
     world.accepts = false;
-    for (const name of ['n2', 'n3']) world.hear(name, 2);
+    for (const name of ['n2', 'n3']) world.receiveReport(name, 2);
     world.accepts = true;
     expect(world.written).toEqual([]);
     await world.sim.runFor(REPEAT_MS + 1);

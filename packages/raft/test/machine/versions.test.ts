@@ -8,12 +8,12 @@ import {
 import { Simulation, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { checkVersions } from '../../src/machine/active-version.ts';
-import { Applying, Script } from './support/applier-harness.ts';
+import { ApplierHarness, ScriptedLog } from './support/applier-harness.ts';
 
 /** Applies a script to a state machine that supports the given versions. */
-async function applied(script: Script, versions: { version?: number; oldestVersion?: number } = {}) {
+async function applied(script: ScriptedLog, versions: { version?: number; oldestVersion?: number } = {}) {
   const sim = new Simulation();
-  const one = new Applying(script, { sim });
+  const one = new ApplierHarness(script, { sim });
   const seen: [string, number][] = [];
   const { machine } = one;
   const apply = machine.apply.bind(machine);
@@ -24,28 +24,28 @@ async function applied(script: Script, versions: { version?: number; oldestVersi
     },
   });
   // The state machine's versions are read once, when the group starts.
-  const again = new Applying(script, { sim, machine });
+  const again = new ApplierHarness(script, { sim, machine });
   await again.run(sim);
   return { again, seen };
 }
 
-function raise(script: Script, version: number): void {
+function raise(script: ScriptedLog, version: number): void {
   script.add(EntryKind.version, encodeMachineVersion(version));
 }
 
 describe('the version in force', () => {
   it('is 1 until an entry raises it, and nothing lowers it', async () => {
-    const script = new Script(simHasher);
-    script.say('a');
+    const script = new ScriptedLog(simHasher);
+    script.addCommand('a');
     raise(script, 2);
-    script.say('b');
-    script.mark();
+    script.addCommand('b');
+    script.addMarker();
     raise(script, 1);
     raise(script, 2);
-    script.say('c');
+    script.addCommand('c');
     raise(script, 4);
-    script.say('d');
-    script.mark();
+    script.addCommand('d');
+    script.addMarker();
     const { again, seen } = await applied(script, { version: 4 });
     expect(seen).toEqual([
       ['a', 1],
@@ -53,24 +53,24 @@ describe('the version in force', () => {
       ['c', 2],
       ['d', 4],
     ]);
-    expect(again.applier.version.now).toBe(4);
+    expect(again.applier.version.current).toBe(4);
     const headers = again.markers.map(({ checkpoint }) => checkpoint.header.machine.version);
     expect(headers).toEqual([2, 4]);
     expect(again.machine.captured).toEqual([2, 4]);
   });
 
   it('starts at the oldest version of the node that bootstrapped', async () => {
-    const script = new Script(simHasher, 3);
-    script.say('a');
+    const script = new ScriptedLog(simHasher, 3);
+    script.addCommand('a');
     const { seen } = await applied(script, { version: 5, oldestVersion: 2 });
     expect(seen).toEqual([['a', 3]]);
   });
 
   it('stops a node that does not support it, which would apply later entries differently', async () => {
-    const script = new Script(simHasher);
-    script.say('a');
+    const script = new ScriptedLog(simHasher);
+    script.addCommand('a');
     raise(script, 2);
-    script.say('b');
+    script.addCommand('b');
     const { again, seen } = await applied(script);
     expect(seen).toEqual([['a', 1]]);
     expect(again.applier.stopped).toBe(true);
@@ -85,9 +85,9 @@ describe('the version in force', () => {
   });
 
   it('stops a node that no longer supports it, at the first command', async () => {
-    const script = new Script(simHasher);
-    script.mark();
-    script.say('a');
+    const script = new ScriptedLog(simHasher);
+    script.addMarker();
+    script.addCommand('a');
     const { again, seen } = await applied(script, { version: 3, oldestVersion: 2 });
     expect(seen).toEqual([]);
     expect(again.applier.at.index).toBe(2);
@@ -97,7 +97,7 @@ describe('the version in force', () => {
   });
 
   it('stops a node at an entry without a valid version', async () => {
-    const script = new Script(simHasher);
+    const script = new ScriptedLog(simHasher);
     script.add(EntryKind.version, new Uint8Array([9]));
     const { again } = await applied(script);
     expect(String(again.failures[0])).toContain(
@@ -106,13 +106,13 @@ describe('the version in force', () => {
   });
 
   it('never changes in the middle of a run of commands', async () => {
-    const script = new Script(simHasher);
+    const script = new ScriptedLog(simHasher);
     const run = { type: 'plain', origin: '1'.repeat(16), request: 1, of: 2 } as const;
     const command = new TextEncoder().encode('half');
     script.add(EntryKind.command, encodeEnvelope({ ...run, part: 0, command }));
     raise(script, 2);
     script.add(EntryKind.command, encodeEnvelope({ ...run, part: 1, command }));
-    script.say('whole');
+    script.addCommand('whole');
     const { seen } = await applied(script, { version: 2 });
     expect(seen).toEqual([['whole', 2]]);
   });

@@ -1,7 +1,7 @@
 import type { Index, MemberKey } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
 import { expect, it } from 'vitest';
-import { BLANK } from '../../src/context/context.ts';
+import { UNINITIALIZED_CONSENSUS } from '../../src/context/context.ts';
 import type { ChangeRefusal } from '../../src/engine/membership/membership.ts';
 import { DepartureQueue } from '../../src/members/departure-queue.ts';
 import { configuration, key, nameOf } from '../engine/support/members.ts';
@@ -12,7 +12,11 @@ const INSIST_MS = 500;
 function busyLeader(hasReplacement: (name: string, mayReturn: boolean) => boolean = () => true) {
   const sim = new Simulation();
   const view = { configuration: configuration(['a', 'b', 'c'], ['x', 'y', 'z']) };
-  const context = { self: key('a'), platform: sim.node('a').ports, consensus: { ...BLANK, view } };
+  const context = {
+    self: key('a'),
+    platform: sim.node('a').ports,
+    consensus: { ...UNINITIALIZED_CONSENSUS, view },
+  };
   const started: string[] = [];
   const withdrawn = new Set<string>();
   let isBusy = true;
@@ -25,7 +29,7 @@ function busyLeader(hasReplacement: (name: string, mayReturn: boolean) => boolea
   const queue = new DepartureQueue(
     context as never,
     {
-      probe: () => (isBusy ? refusal('pending') : (1 as Index)),
+      checkCanChange: () => (isBusy ? refusal('pending') : (1 as Index)),
       retire: (_view, voter, _request, mayReturn) =>
         hasReplacement(nameOf(voter), mayReturn) ? start([voter]) : refusal('no-replacement'),
       removeLearners: start,

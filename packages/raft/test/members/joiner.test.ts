@@ -1,7 +1,7 @@
 import { type Index, type MemberKey, SmaltiError, type Transport } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
-import { BLANK } from '../../src/context/context.ts';
+import { UNINITIALIZED_CONSENSUS } from '../../src/context/context.ts';
 import type { EngineView } from '../../src/engine/view.ts';
 import { Joiner } from '../../src/members/joiner.ts';
 import type { MemberRequest } from '../../src/members/member-requests.ts';
@@ -18,9 +18,9 @@ interface Refusal {
 class World {
   readonly sim = new Simulation();
   /** The configuration index that d sent with each request. */
-  readonly asked: (number | undefined)[] = [];
+  readonly requestedAsOf: (number | undefined)[] = [];
   /** The addresses that d asked to be listed with. */
-  readonly places: string[] = [];
+  readonly requestedAddresses: string[] = [];
   readonly removed: number[] = [];
   readonly notes: string[] = [];
   unknown = 0;
@@ -31,7 +31,7 @@ class World {
   /** @param answers the leaders' replies in order: the entry that adds d, or a refusal. */
   constructor(
     answers: readonly (number | Refusal)[],
-    { joins = true, known = false, removed = false, address = 'd:1' } = {},
+    { mayJoin = true, known = false, removed = false, address = 'd:1' } = {},
   ) {
     this.#answers = [...answers];
     const learners = known ? [member('d', 7)] : [];
@@ -40,19 +40,19 @@ class World {
       configurationIndex: 1 as Index,
       leader: key('a'),
       removed,
-      everNamed: (_: MemberKey) => false,
+      wasEverMember: (_: MemberKey) => false,
     } as Partial<EngineView> as EngineView;
     this.#view = view;
     const hasMovedFrom = (listed: string): boolean => listed !== address;
     const options = {
       transport: { address, hasMovedFrom } as Transport,
       preference: 'normal',
-      joins,
+      mayJoin,
     } as const;
     const context = {
       self: key('d'),
       platform: this.sim.node('d').ports as never,
-      consensus: { ...BLANK, view },
+      consensus: { ...UNINITIALIZED_CONSENSUS, view },
       note: (_: string, text: string) => this.notes.push(text),
     };
     const requests = { ask: (request: MemberRequest) => this.#answer(request) };
@@ -69,9 +69,9 @@ class World {
   }
 
   #answer(request: MemberRequest): Promise<Index> {
-    this.asked.push(request.type === 'change' ? request.asOf : undefined);
+    this.requestedAsOf.push(request.type === 'change' ? request.asOf : undefined);
     const [change] = request.type === 'change' ? request.changes : [];
-    if (change?.type === 'add') this.places.push(change.member.address);
+    if (change?.type === 'add') this.requestedAddresses.push(change.member.address);
     const answer = this.#answers.shift();
     // There are no more replies.
     if (answer === undefined) return new Promise(() => {});
@@ -100,13 +100,13 @@ class World {
 describe('a node that wants to be added', () => {
   it('asks again immediately with the configuration index from a refusal', async () => {
     const world = await new World([{ reason: 'not-a-member', asOf: 40 }]).run(1.5 * EVERY_MS);
-    expect(world.asked).toEqual([0, 40]);
+    expect(world.requestedAsOf).toEqual([0, 40]);
     expect(world.notes).toEqual([]);
   });
 
   it('ends if it was removed, even though its log never included it', async () => {
     const world = await new World([{ reason: 'removed', asOf: 40 }]).run(10 * EVERY_MS);
-    expect(world).toMatchObject({ asked: [0], removed: [40] });
+    expect(world).toMatchObject({ requestedAsOf: [0], removed: [40] });
   });
 
   it('ends if a leader with a longer log knows that it was added and removed', async () => {
@@ -115,51 +115,51 @@ describe('a node that wants to be added', () => {
       { reason: 'removed', asOf: 40 },
     ];
     const world = await new World(answers).run(10 * EVERY_MS);
-    expect(world).toMatchObject({ asked: [0, 40], removed: [40], notes: [] });
+    expect(world).toMatchObject({ requestedAsOf: [0, 40], removed: [40], notes: [] });
   });
 
   it('H53: ends if it was added and a later configuration lacks it, even if the leader knows nothing else', async () => {
     const world = await new World([30, { reason: 'not-a-member', asOf: 40 }]).run(10 * EVERY_MS);
-    expect(world).toMatchObject({ asked: [0, 0], removed: [40] });
+    expect(world).toMatchObject({ requestedAsOf: [0, 0], removed: [40] });
   });
 
   it('does not end on a refusal from a leader that does not yet know of its addition', async () => {
     const world = await new World([30, { reason: 'not-a-member', asOf: 20 }]).run(10 * EVERY_MS);
-    expect(world).toMatchObject({ asked: [0, 0, 0], removed: [] });
+    expect(world).toMatchObject({ requestedAsOf: [0, 0, 0], removed: [] });
   });
 
   it('replaces its lost incarnation, unless the group has removed that', async () => {
-    const old = { joins: false, known: true };
+    const old = { mayJoin: false, known: true };
     const named = await new World([{ reason: 'outdated', asOf: 40 }], old).run(1.5 * EVERY_MS);
-    expect(named).toMatchObject({ asked: [0, 40], unknown: 0 });
+    expect(named).toMatchObject({ requestedAsOf: [0, 40], unknown: 0 });
     const removed = await new World([{ reason: 'not-a-member', asOf: 40 }], old).run(1.5 * EVERY_MS);
-    expect(removed).toMatchObject({ asked: [0], unknown: 1, removed: [] });
+    expect(removed).toMatchObject({ requestedAsOf: [0], unknown: 1, removed: [] });
   });
 
   it('asks for nothing once its log says that it was removed', async () => {
-    expect(await new World([], { removed: true }).run(10 * EVERY_MS)).toMatchObject({ asked: [] });
+    expect(await new World([], { removed: true }).run(10 * EVERY_MS)).toMatchObject({ requestedAsOf: [] });
   });
 
   it('keeps the address from before it lost its disk, unless it knows its own', async () => {
-    const placeOf = async (options: { readonly known?: boolean; readonly address?: string }) =>
-      (await new World([], options).run(1.5 * EVERY_MS)).places;
-    expect(await placeOf({ known: true, address: 'd:2' })).toEqual(['d:2']);
-    expect(await placeOf({ known: true, address: '' })).toEqual([member('d').address]);
-    expect(await placeOf({ address: '' })).toEqual(['']);
+    const requestAddress = async (options: { readonly known?: boolean; readonly address?: string }) =>
+      (await new World([], options).run(1.5 * EVERY_MS)).requestedAddresses;
+    expect(await requestAddress({ known: true, address: 'd:2' })).toEqual(['d:2']);
+    expect(await requestAddress({ known: true, address: '' })).toEqual([member('d').address]);
+    expect(await requestAddress({ address: '' })).toEqual(['']);
   });
 
   it('keeps the address that the group lists, even if its lagging log has an older one', async () => {
     const world = await new World([30, 30], { address: 'd:2' }).run(1.5 * EVERY_MS);
     world.lists('d:1', 10);
     await world.run(3 * EVERY_MS);
-    expect(new Set(world.places)).toEqual(new Set(['d:2']));
-    expect(world.places.length).toBeGreaterThan(1);
+    expect(new Set(world.requestedAddresses)).toEqual(new Set(['d:2']));
+    expect(world.requestedAddresses.length).toBeGreaterThan(1);
   });
 
   it('retries after any other refusal, and logs the reason once', async () => {
     const refusal = { reason: 'too-many' };
     const world = await new World([refusal, refusal, refusal, 7]).run(3.5 * EVERY_MS);
-    expect(world.asked).toEqual([0, 0, 0]);
+    expect(world.requestedAsOf).toEqual([0, 0, 0]);
     expect(world.notes).toEqual([expect.stringMatching(/too-many$/)]);
     expect(world.refusal).toBe('too-many');
     await world.run(EVERY_MS);

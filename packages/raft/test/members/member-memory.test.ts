@@ -9,7 +9,7 @@ import {
 } from '@smalti/core';
 import type { GroupMessage, Memory } from '@smalti/wire';
 import { expect, it } from 'vitest';
-import { BLANK } from '../../src/context/context.ts';
+import { UNINITIALIZED_CONSENSUS } from '../../src/context/context.ts';
 import { MemberMemory } from '../../src/members/member-memory.ts';
 
 const MINUTE = 60_000;
@@ -48,7 +48,7 @@ class Nodes {
           {
             self: keyOf(name),
             platform: { clock: { now: () => this.now } } as never,
-            consensus: { ...BLANK, configuration },
+            consensus: { ...UNINITIALIZED_CONSENSUS, configuration },
           },
           {
             entries: () =>
@@ -82,8 +82,8 @@ class Nodes {
 
   cut(a: Name, b: Name): void {
     this.#cut.add([a, b].sort().join());
-    this.of(a).left(keyOf(b));
-    this.of(b).left(keyOf(a));
+    this.of(a).unbonded(keyOf(b));
+    this.of(b).unbonded(keyOf(a));
   }
 
   join(a: Name, b: Name): void {

@@ -1,7 +1,7 @@
 import { type Bond, type MemberKey, toPeerId } from '@smalti/core';
 import type { GroupMessage } from '@smalti/wire';
 import { beforeEach, expect, it } from 'vitest';
-import { BLANK } from '../../src/context/context.ts';
+import { UNINITIALIZED_CONSENSUS } from '../../src/context/context.ts';
 import { MemberQuestions } from '../../src/members/member-questions.ts';
 import { key, member } from '../engine/support/members.ts';
 
@@ -14,17 +14,17 @@ const text = (answer: Uint8Array | null): string | null => answer && new TextDec
 class Pair {
   readonly notes: string[] = [];
   readonly timers = new Set<() => void>();
-  readonly #way: (() => void)[] = [];
-  hasRoom = true;
+  readonly #inFlight: (() => void)[] = [];
+  hasCapacity = true;
   protocol = 2;
   /** If true, a third node has the peer's name and connected after the peer did. */
-  hasNamesake = false;
+  hasDuplicateId = false;
   readonly bonds = { n1: this.#bondTo('n2'), n2: this.#bondTo('n1') };
   readonly n1 = this.#questions('n1');
   readonly n2 = this.#questions('n2');
 
   deliver(): void {
-    for (const arrive of this.#way.splice(0)) arrive();
+    for (const arrive of this.#inFlight.splice(0)) arrive();
   }
 
   #bondTo(name: string): Bond {
@@ -45,22 +45,25 @@ class Pair {
     };
     const platform = { clock: { setTimer } } as never;
     const known = member(other);
-    const consensus = { ...BLANK, configuration: { voters: [known], outgoing: [], learners: [] } };
+    const consensus = {
+      ...UNINITIALIZED_CONSENSUS,
+      configuration: { voters: [known], outgoing: [], learners: [] },
+    };
     const namesake = [key(other, 1), this.#bondTo(other)] as const;
     return new MemberQuestions(
       { platform, consensus, note: (_, note) => this.notes.push(note) },
       {
         entries: () => [
           [key(other), this.bonds[self]],
-          ...(this.hasNamesake ? [[...namesake] as [MemberKey, Bond]] : []),
+          ...(this.hasDuplicateId ? [[...namesake] as [MemberKey, Bond]] : []),
         ],
       },
       {
         sendControl: (bond, body) => {
           if (bond !== this.bonds[self]) return true;
-          if (this.hasRoom)
-            this.#way.push(() => this[other].receive(this.bonds[other], body as QuestionMessage));
-          return this.hasRoom;
+          if (this.hasCapacity)
+            this.#inFlight.push(() => this[other].receive(this.bonds[other], body as QuestionMessage));
+          return this.hasCapacity;
         },
       },
     );
@@ -78,7 +81,7 @@ beforeEach(() => {
 it.each([false, true])(
   'returns the answer of another member’s program (another node has the same id: %s)',
   async (has) => {
-    pair.hasNamesake = has;
+    pair.hasDuplicateId = has;
     pair.n2.answerBy((question, from) => bytes(`${from} asks ${text(question)}`));
     const answers = [ask('a'), ask('b')];
     pair.deliver();
@@ -90,9 +93,9 @@ it.each([false, true])(
 
 it('resolves with null if no member can answer', async () => {
   expect(await pair.n1.ask(toPeerId('n3'), bytes('?'), 100)).toBeNull();
-  pair.hasRoom = false;
+  pair.hasCapacity = false;
   expect(await ask()).toBeNull();
-  pair.hasRoom = true;
+  pair.hasCapacity = true;
   pair.protocol = 1;
   expect(await ask()).toBeNull();
   expect(pair.timers.size).toBe(0);
@@ -103,7 +106,7 @@ it('waits no longer than its timeout, or than the bond lasts', async () => {
   for (const fire of pair.timers) fire();
   expect(await late).toBeNull();
   const lost = ask();
-  pair.n1.left(pair.bonds.n1);
+  pair.n1.unbonded(pair.bonds.n1);
   expect(await lost).toBeNull();
   // Later answers are ignored.
   pair.n2.answerBy(() => bytes('late'));

@@ -2,9 +2,9 @@ import { type Index, type MemberKey, SmaltiError } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
 import type { GroupMessage } from '@smalti/wire';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { BLANK } from '../../src/context/context.ts';
+import { UNINITIALIZED_CONSENSUS } from '../../src/context/context.ts';
 import { DepartureQueue } from '../../src/members/departure-queue.ts';
-import { bodyOfChange } from '../../src/members/member-codec.ts';
+import { encodeChange } from '../../src/members/member-codec.ts';
 import { MemberRequests } from '../../src/members/member-requests.ts';
 import { GroupMembers } from '../../src/members/members.ts';
 import { configuration, key, member } from '../engine/support/members.ts';
@@ -29,13 +29,13 @@ beforeEach(() => {
   refused = 'nobody else is there';
 });
 
-function requestsOf(first: MemberKey | null, tickets = {}): MemberRequests {
+function createRequests(first: MemberKey | null, tickets = {}): MemberRequests {
   leader = first;
   const context = {
     self: key('a'),
     platform: sim.node('a').ports as never,
     consensus: {
-      ...BLANK,
+      ...UNINITIALIZED_CONSENSUS,
       configuration: configuration(named),
       transfer: () => refused,
       get leads() {
@@ -52,13 +52,19 @@ function requestsOf(first: MemberKey | null, tickets = {}): MemberRequests {
   const places = {
     bonded: () => bonded,
     isOlder: () => false,
-    places: () => [],
+    addresses: () => [],
     found: () => {},
     isPlace: () => true,
     unknown: () => {},
   };
   const done = () => 0 as Index;
-  const planner = { serve: done, probe: done, retire: done, removeLearners: done, successor: () => null };
+  const planner = {
+    startRequestedChange: done,
+    checkCanChange: done,
+    retire: done,
+    removeLearners: done,
+    successor: () => null,
+  };
   const departures = new DepartureQueue(
     context,
     planner,
@@ -72,7 +78,7 @@ describe('a membership request', () => {
   it.each([null, key('b')])(
     'that could not be sent goes to the first peer that connects: %j leads',
     (first) => {
-      const requests = requestsOf(first);
+      const requests = createRequests(first);
       const asked = requests.ask({ type: 'transfer', to: null });
       const before = output.length;
       bonded = [key('c')];
@@ -89,7 +95,7 @@ describe('a membership request', () => {
     'for a transfer goes to no other peer once it has gone to %s',
     async (first) => {
       refused = null;
-      const requests = requestsOf(first);
+      const requests = createRequests(first);
       const asked = requests.ask({ type: 'transfer', to: null });
       bonded = [key('b'), key('c')];
       leader = null;
@@ -105,7 +111,7 @@ describe('a membership request', () => {
   it('for a transfer waits on a member until the leader is known', async () => {
     named = ['a', 'b', 'c'];
     bonded = [key('b'), key('c')];
-    const asked = requestsOf(null).ask({ type: 'transfer', to: null });
+    const asked = createRequests(null).ask({ type: 'transfer', to: null });
     await sim.runFor(3 * EVERY_MS);
     expect(output).toEqual([]);
     leader = key('b');
@@ -128,7 +134,7 @@ describe('a membership request', () => {
       transfer: true,
       to: 'd',
     } as const;
-    requestsOf(first).received(key('c'), body);
+    createRequests(first).received(key('c'), body);
     expect(output).toEqual([[key('c'), expect.objectContaining({ type: 'member-reply', id: 3, refusal })]]);
   });
 });
@@ -139,8 +145,8 @@ it.each([
   [false, 'refuses', ['ticket']],
   [new Error('expired'), 'refuses', ['ticket']],
 ])('a checkJoiner that resolves with %s %s the node', async (result, _, refusals) => {
-  const requests = requestsOf(key('a'), { checkJoiner: async () => result });
-  const changes = [bodyOfChange({ type: 'add', member: member('c') })];
+  const requests = createRequests(key('a'), { checkJoiner: async () => result });
+  const changes = [encodeChange({ type: 'add', member: member('c') })];
   requests.received(key('c'), {
     type: 'member-request',
     id: 3,
@@ -160,8 +166,15 @@ it.each([
   [{ id: 'not a name' }, /cannot add the node/],
 ])('a node to be added cannot have %j, and no request is sent', async (wrong, why) => {
   const transport = { isPlace: (address: string) => address !== '0.0.0.0:1' };
-  const consensus = { consensus: BLANK };
-  const members = new GroupMembers(requestsOf(key('b')), consensus, transport, () => null, null, {} as never);
+  const consensus = { consensus: UNINITIALIZED_CONSENSUS };
+  const members = new GroupMembers(
+    createRequests(key('b')),
+    consensus,
+    transport,
+    () => null,
+    null,
+    {} as never,
+  );
   const added = members.add({ ...member('d'), ...wrong });
   await expect(added).rejects.toMatchObject({ code: 'BAD_OPTION', message: expect.stringMatching(why) });
   expect(output).toEqual([]);

@@ -2,7 +2,7 @@ import { type Index, type MemberKey, SmaltiError, type Term } from '@smalti/core
 import { Simulation } from '@smalti/simulator';
 import type { GroupMessage } from '@smalti/wire';
 import { expect, it } from 'vitest';
-import { BLANK } from '../../src/context/context.ts';
+import { UNINITIALIZED_CONSENSUS } from '../../src/context/context.ts';
 import { Dialer } from '../../src/members/dialer.ts';
 import { Membership } from '../../src/members/membership.ts';
 import { PolicyRunner } from '../../src/members/policy-runner.ts';
@@ -13,13 +13,13 @@ import { configuration, key, member, TIMING } from '../engine/support/members.ts
 /** Node a, which follows b. */
 class World {
   readonly sim = new Simulation();
-  readonly said: (readonly [MemberKey, string])[] = [];
+  readonly sent: (readonly [MemberKey, string])[] = [];
   readonly view = {
     configuration: configuration(['a', 'b']),
     leader: key('b'),
     removed: false,
     changing: false,
-    everNamed: () => true,
+    wasEverMember: () => true,
   };
   readonly membership: Membership;
 
@@ -28,11 +28,18 @@ class World {
     const context = {
       self: key('a'),
       platform,
-      consensus: { ...BLANK, view: this.view, leader: key('b') },
-      send: (to: MemberKey, { type }: GroupMessage) => this.said.push([to, type]) > 0,
+      consensus: { ...UNINITIALIZED_CONSENSUS, view: this.view, leader: key('b') },
+      send: (to: MemberKey, { type }: GroupMessage) => this.sent.push([to, type]) > 0,
     };
     const transport = { address: 'a:1' };
-    const options = { timing: TIMING, platform, transport, policy: null, preference: 'normal', joins: false };
+    const options = {
+      timing: TIMING,
+      platform,
+      transport,
+      policy: null,
+      preference: 'normal',
+      mayJoin: false,
+    };
     const bonds = new Bonds();
     const presences = new Presences(context as never, bonds, 10);
     const deps = { bonds, presences, memory: {}, refusal: () => null, removed: () => {} };
@@ -41,31 +48,31 @@ class World {
 }
 
 it('a member checks its own record after each change, and requests its configured settings', async () => {
-  const { sim, said, view, membership } = new World();
+  const { sim, sent, view, membership } = new World();
   await sim.runFor(1_000);
-  expect(said).toEqual([]);
+  expect(sent).toEqual([]);
   view.configuration = {
     ...view.configuration,
     voters: [{ ...member('a'), preference: 'reluctant' }, member('b')],
   };
-  membership.changed({
+  membership.onConfiguration({
     type: 'configuration',
     configuration: view.configuration,
     index: 7 as Index,
     committed: true,
   });
   await sim.runFor(30);
-  expect(said).toEqual([[key('b'), 'member-request']]);
+  expect(sent).toEqual([[key('b'), 'member-request']]);
 });
 
 it('a transfer is requested again only when the leader may have changed, since a new one would hand over too', async () => {
-  const { sim, said, membership } = new World();
+  const { sim, sent, membership } = new World();
   const asked = membership.members.transfer().catch(() => {});
   const quarter = TIMING.electionMinMs / 4;
   await sim.runFor(quarter - 1);
-  expect(said).toEqual([[key('b'), 'member-request']]);
+  expect(sent).toEqual([[key('b'), 'member-request']]);
   await sim.runFor(2);
-  expect(said.length).toBe(2);
+  expect(sent.length).toBe(2);
   membership.close(() => new SmaltiError('GROUP_CLOSED', 'closed'));
   await sim.complete(asked);
 });
@@ -82,7 +89,7 @@ it('a node that was reported as unknown stops being so once it has a leader', ()
   };
   membership.received(key('b'), reply as never);
   expect(membership.isUnknown).toBe(true);
-  membership.role(2 as Term);
+  membership.onRoleChanged(2 as Term);
   expect(membership.isUnknown).toBe(false);
 });
 
@@ -94,16 +101,20 @@ it('the most recently reported addresses are dialled, together with those in the
   };
   const dialer = new Dialer(group, member('a').id, () => 'a:1', ['z:1']);
   const places = Array.from({ length: 70 }, (_, i) => `${i}:1`);
-  dialer.found(['b:1', ...places.slice(0, 10)]);
-  dialer.follow(configuration(['a', 'b']));
-  dialer.found(places.slice(10));
+  dialer.addLearned(['b:1', ...places.slice(0, 10)]);
+  dialer.updateMembers(configuration(['a', 'b']));
+  dialer.addLearned(places.slice(10));
   expect([...dialled]).toEqual(['z:1', 'b:1', ...places.slice(-64)]);
 });
 
 it('a policy makes no decision between losing leadership and being notified of it', async () => {
   const sim = new Simulation();
   const view = { role: 'follower', changing: false, transferTo: null, configuration: configuration(['a']) };
-  const context = { self: key('a'), platform: sim.node('a').ports, consensus: { ...BLANK, view } };
+  const context = {
+    self: key('a'),
+    platform: sim.node('a').ports,
+    consensus: { ...UNINITIALIZED_CONSENSUS, view },
+  };
   let decisions = 0;
   const decide = (): null => {
     decisions += 1;
@@ -120,7 +131,7 @@ it('a policy makes no decision between losing leadership and being notified of i
     targetVoters: () => null,
   };
   const runner = new PolicyRunner(context as never, { decide }, 10, facts, null);
-  runner.led(true);
+  runner.onLeadershipChanged(true);
   await sim.runFor(35);
   expect(decisions).toBe(0);
   view.role = 'leader';

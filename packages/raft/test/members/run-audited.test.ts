@@ -2,10 +2,10 @@ import { type Index, SmaltiError } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
 import { expect, it } from 'vitest';
 import type { AdminOperation } from '../../src/api/admin-operations.ts';
-import { BLANK } from '../../src/context/context.ts';
+import { UNINITIALIZED_CONSENSUS } from '../../src/context/context.ts';
 import type { EngineView } from '../../src/engine/view.ts';
 import { ChangePlanner } from '../../src/members/change-planner.ts';
-import { bodyOfChange } from '../../src/members/member-codec.ts';
+import { encodeChange } from '../../src/members/member-codec.ts';
 import { MemberRequests } from '../../src/members/member-requests.ts';
 import { GroupMembers } from '../../src/members/members.ts';
 import { configuration, key, member } from '../engine/support/members.ts';
@@ -46,7 +46,7 @@ it('the leader audits a node’s own request once, but not an operation from ano
   const reported: AdminOperation[] = [];
   const view = { configuration: configuration(['a']), configurationIndex: 7 as Index, changing: true };
   const consensus = {
-    ...BLANK,
+    ...UNINITIALIZED_CONSENSUS,
     leads: true,
     view: view as Partial<EngineView> as EngineView,
     // A change that is already in effect adds no entry.
@@ -67,7 +67,7 @@ it('the leader audits a node’s own request once, but not an operation from ano
   const places = {
     bonded: () => [],
     isOlder: () => false,
-    places: () => [],
+    addresses: () => [],
     found: () => {},
     isPlace: (address: string) => address !== '0.0.0.0:1',
     unknown: () => {},
@@ -80,7 +80,7 @@ it('the leader audits a node’s own request once, but not an operation from ano
   const planner = new ChangePlanner(options, { ...context, note: () => {} }, {} as never, {} as never, 100);
   const requests = new MemberRequests(context, 100, places, planner, {} as never, {});
   const request = (id: number, own: boolean, { address } = member('d')): void => {
-    const changes = [bodyOfChange({ type: 'add', member: { ...member('d'), address } })];
+    const changes = [encodeChange({ type: 'add', member: { ...member('d'), address } })];
     const body = { type: 'member-request', id, changes, force: false, transfer: false, to: null } as const;
     requests.received(key('d'), own ? { ...body, own, asOf: 0 as Index } : body);
   };

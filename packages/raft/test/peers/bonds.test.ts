@@ -1,7 +1,7 @@
 import { type Bond, keyOf, type Member, type PeerIdentity, type Refusal } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
-import { offline, offlineReasonOf } from '../../src/api/errors.ts';
+import { explainOffline, offline } from '../../src/api/errors.ts';
 import { describeMissingVoters } from '../../src/members/missing-voters.ts';
 import { Bonds } from '../../src/peers/bonds.ts';
 import { GroupEvents } from '../../src/status/events.ts';
@@ -51,10 +51,10 @@ describe('the reason why a node has no leader', () => {
   });
 
   it('is included in the errors that it causes', async () => {
-    const why = offlineReasonOf(refusal('n2', 'b:1'), null);
+    const why = explainOffline(refusal('n2', 'b:1'), null);
     expect(offline(why)).toMatchObject({ code: 'OFFLINE', cause: { code: 'BAD_PROOF' } });
     expect(offline(why).message).toMatch(/not sent; not connected to n2 at b:1: BAD_PROOF, another key$/);
-    expect(offline(offlineReasonOf(null, { why: 'it waits for n2' })).message).toContain('it waits for n2');
+    expect(offline(explainOffline(null, { why: 'it waits for n2' })).message).toContain('it waits for n2');
     expect(offline(null).message).toMatch(/not sent$/);
     const sim = new Simulation();
     const now = { online: false, offlineReason: () => why };
@@ -81,6 +81,6 @@ describe('the reason why a node has no leader', () => {
     expect(absence([a, b, c], [], [a, b])).toBeNull();
     expect(absence([a, { ...b, address: '' }], [], [a])).toMatch(/cannot reach b$/);
     expect(absence([a, b], [a, c, d], [a, b])).toMatch(/^1 of 3 .* cannot reach c at c:1, d at d:1$/);
-    expect(offlineReasonOf(refusal('b', 'b:1'), null, text)?.message).toMatch(/b at b:1; not connected to b/);
+    expect(explainOffline(refusal('b', 'b:1'), null, text)?.message).toMatch(/b at b:1; not connected to b/);
   });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { bodyOf, messageOf } from '../../src/peers/peer-wire.ts';
+import { toEngineMessage, toWireBody } from '../../src/peers/peer-wire.ts';
 import { catchUp } from '../engine/support/catch-up.ts';
 import { at } from '../engine/support/engine-harness.ts';
 import { anchorAt, framer } from '../engine/support/members.ts';
@@ -7,12 +7,12 @@ import { anchorAt, framer } from '../engine/support/members.ts';
 describe('incoming entries', () => {
   it('do not retain the rest of their receive buffer', () => {
     const sent = catchUp({ term: 3, log: [1, 1, 2, 3], since: at(2, 1), position: 4, more: 1 });
-    const body = bodyOf(sent);
+    const body = toWireBody(sent);
     if (body.type !== 'catch-up') throw new Error(body.type);
     const message = new Uint8Array(64 * 1024);
     message.set(body.entries, 5_000);
     const entries = message.subarray(5_000, 5_000 + body.entries.length);
-    const came = messageOf({ ...body, entries }, framer);
+    const came = toEngineMessage({ ...body, entries }, framer);
     expect(came).toEqual(sent);
     const kept = 'entries' in came ? came.entries.map(({ frame }) => frame.buffer.byteLength) : [];
     expect(kept).toEqual([body.entries.length]);
@@ -24,7 +24,7 @@ describe('an encoded catch-up request', () => {
     const bare = catchUp({ term: 3, log: [1, 1, 2, 3], since: at(2, 1), position: 4, more: 1 });
     for (const anchor of [null, anchorAt(3, 1)]) {
       const message = { ...bare, anchor };
-      expect(messageOf(bodyOf(message), framer)).toEqual(message);
+      expect(toEngineMessage(toWireBody(message), framer)).toEqual(message);
     }
   });
 });

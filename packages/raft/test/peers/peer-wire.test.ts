@@ -36,23 +36,23 @@ it('a cluster’s tag is never that of an uninitialized node', () => {
 
 describe('a peer’s message', () => {
   it('is accepted from the same cluster, and ends the bond if it is from another', () => {
-    expect(member().open(bond, encodeMessage(OWN, REPLY))).toEqual(REPLY);
+    expect(member().decode(bond, encodeMessage(OWN, REPLY))).toEqual(REPLY);
     expect(ends).toEqual([]);
-    expect(member().open(bond, encodeMessage(OWN + 1, REPLY))).toBeNull();
+    expect(member().decode(bond, encodeMessage(OWN + 1, REPLY))).toBeNull();
     expect(ends).toEqual(['WRONG_CLUSTER']);
   });
 
   it('is ignored while either side is uninitialized, except for bootstrap messages', () => {
-    expect(member().open(bond, encodeMessage(0, REPLY))).toBeNull();
-    expect(new PeerWire(new Bonds()).open(bond, encodeMessage(OWN, REPLY))).toBeNull();
-    expect(member().open(bond, encodeMessage(0, MEMORY))).toEqual(MEMORY);
+    expect(member().decode(bond, encodeMessage(0, REPLY))).toBeNull();
+    expect(new PeerWire(new Bonds()).decode(bond, encodeMessage(OWN, REPLY))).toBeNull();
+    expect(member().decode(bond, encodeMessage(0, MEMORY))).toEqual(MEMORY);
     expect(ends).toEqual([]);
   });
 
   it('ends the bond if it is malformed, but not if this node has a bug', () => {
-    expect(member().open(bond, new Uint8Array([255, 255, 255]))).toBeNull();
+    expect(member().decode(bond, new Uint8Array([255, 255, 255]))).toBeNull();
     expect(ends).toEqual(['BAD_MESSAGE']);
     const bug = new TypeError('a bug');
-    expect(() => member().nonsense(bond, bug)).toThrow(bug);
+    expect(() => member().closeAsMalformed(bond, bug)).toThrow(bug);
   });
 });

@@ -48,7 +48,7 @@ const FOUNDER: Founder = {
   },
 };
 
-function itemsOf(
+function readItems(
   root: CheckpointRoot,
   name: string,
   chunks: ReadonlyMap<ChunkName, Uint8Array>,
@@ -67,21 +67,21 @@ function itemsOf(
 }
 
 describe('a cluster created from another cluster’s checkpoint', () => {
-  const founding = bootstrapFromCheckpoint(OLD, FOUNDER, simHasher);
-  const root = decodeRoot(founding.parts.get(founding.manifest.root) as Uint8Array);
+  const created = bootstrapFromCheckpoint(OLD, FOUNDER, simHasher);
+  const root = decodeRoot(created.parts.get(created.manifest.root) as Uint8Array);
 
   it('keeps the state, index and time, and has a new cluster id', () => {
     expect(root.sections.find(({ name }) => name === 'machine')).toEqual(MACHINE);
     expect(root).toMatchObject({ time: 123_456, machine: OLD.machine, format: OLD.format });
     expect(root).toMatchObject({ cluster: FOUNDER.cluster, group: FOUNDER.group, anchor: cursor(1, 77) });
-    expect(founding.manifest).toMatchObject({ anchor: cursor(1, 77), agreed: true, format: 1 });
+    expect(created.manifest).toMatchObject({ anchor: cursor(1, 77), agreed: true, format: 1 });
     const below = root.sections.reduce((sum, { bytes }) => sum + bytes, 0);
-    const own = (founding.parts.get(founding.manifest.root) as Uint8Array).length;
-    expect(founding.manifest.bytes).toBe(below + own);
+    const own = (created.parts.get(created.manifest.root) as Uint8Array).length;
+    expect(created.manifest.bytes).toBe(below + own);
   });
 
   it('starts with one member, which is the configuration at the checkpoint', () => {
-    const { birth, hardState } = founding;
+    const { birth, hardState } = created;
     expect([birth.index, birth.term, birth.stamp]).toEqual([1, 1, 123_456]);
     expect(new Framer(FOUNDER.cluster, simHasher).verify(birth)).toBe(true);
     expect(new Framer(OLD.cluster, simHasher).verify(birth)).toBe(false);
@@ -91,7 +91,7 @@ describe('a cluster created from another cluster’s checkpoint', () => {
       configuration: { voters: [FOUNDER.member], outgoing: [], learners: [] },
       machineVersion: OLD.machine.version,
     });
-    const frames = [root.configuration, ...itemsOf(root, 'birth', founding.parts).map(({ value }) => value)];
+    const frames = [root.configuration, ...readItems(root, 'birth', created.parts).map(({ value }) => value)];
     for (const frame of frames) expect(compareBytes(frame, birth.frame)).toBe(0);
     expect(readFrames(root.configuration)).toHaveLength(1);
     expect(hardState).toEqual({ term: 1, vote: null, commit: 77, doubt: false });
@@ -99,7 +99,7 @@ describe('a cluster created from another cluster’s checkpoint', () => {
 
   it('has no client sessions, and those of the other cluster never begin again', () => {
     const reader = new SessionTableReader();
-    reader.add(itemsOf(root, 'sessions', founding.parts));
+    reader.add(readItems(root, 'sessions', created.parts));
     const table = reader.finish();
     expect(table.size).toBe(0);
     expect(table.head).toEqual({ time: 0, stamp: 123_456, floor: 77 });
@@ -114,9 +114,9 @@ describe('a cluster created from another cluster’s checkpoint', () => {
       manifest,
     } = bootstrapFromCheckpoint({ ...OLD, format }, founder, simHasher);
     const small = decodeRoot(chunks.get(manifest.root) as Uint8Array);
-    const [item] = itemsOf(small, 'birth', chunks);
+    const [item] = readItems(small, 'birth', chunks);
     expect(item?.value).toEqual(birth.frame);
-    expect(chunks.size).toBeGreaterThan(founding.parts.size);
+    expect(chunks.size).toBeGreaterThan(created.parts.size);
   });
 
   it('needs the state of a machine', () => {

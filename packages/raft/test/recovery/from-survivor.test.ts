@@ -39,7 +39,7 @@ import {
 } from '../../src/index.ts';
 import { FakeChunkStore, memoryLog } from '../checkpoints/support/fake-chunk-store.ts';
 import { loadCheckpoint } from '../checkpoints/support/load-checkpoint.ts';
-import { Applying, CLUSTER, GROUP, Script } from '../machine/support/applier-harness.ts';
+import { ApplierHarness, CLUSTER, GROUP, ScriptedLog } from '../machine/support/applier-harness.ts';
 import { ListMachine } from '../machine/support/list-machine.ts';
 
 const FOUNDER: Founder = {
@@ -62,20 +62,20 @@ const OTHERS: Configuration = {
   outgoing: [],
   learners: [],
 };
-const HEARD: HardState = { term: 7 as Term, vote: null, commit: 20 as Index, doubt: false };
+const LATER_TERM_STATE: HardState = { term: 7 as Term, vote: null, commit: 20 as Index, doubt: false };
 
 const scheduler: Scheduler = {
   endOfTurn: (work) => queueMicrotask(work),
   nextTurn: (work) => void setImmediate(work),
 };
 
-function logOf(entries: readonly Entry[], hardState = HEARD): GroupLog {
+function createLog(entries: readonly Entry[], hardState = LATER_TERM_STATE): GroupLog {
   const state = new LogState();
   state.write({ entries, hardState });
   return memoryLog(scheduler, state);
 }
 
-async function entriesOf(log: GroupLog): Promise<readonly Entry[]> {
+async function readEntries(log: GroupLog): Promise<readonly Entry[]> {
   return await new Promise((resolve, reject) => {
     const first = (log.base.index + 1) as Index;
     log.read(first, log.last.index, Number.MAX_SAFE_INTEGER, (error, entries) =>
@@ -84,55 +84,58 @@ async function entriesOf(log: GroupLog): Promise<readonly Entry[]> {
   });
 }
 
-function itemsOf(table: SessionTable): unknown {
+function captureItems(table: SessionTable): unknown {
   const capture = table.capture();
   return capture.items(0, capture.length);
 }
 
 /** One node's data from a group of three: 300 commands, or 300 commands after each of several checkpoints. */
-class Old {
+class OldNode {
   readonly sim = new Simulation();
-  readonly script = new Script(simHasher);
+  readonly script = new ScriptedLog(simHasher);
   readonly store = new FakeChunkStore(scheduler);
   /** The state after applying the whole log. */
-  whole!: Applying;
+  finalState!: ApplierHarness;
 
-  static async make(checkpoints = 0): Promise<Old> {
-    const old = new Old();
+  static async make(checkpoints = 0): Promise<OldNode> {
+    const old = new OldNode();
     const { script, sim, store } = old;
     script.add(EntryKind.configuration, encodeConfiguration(OTHERS));
-    for (let mark = 0; mark < checkpoints; mark++) {
-      for (let i = 0; i < 300; i++) script.say(`${mark} ${i}`, 1 + (i % 11));
-      const marker = script.mark().index;
-      const { root } = store.keep((await new Applying(script, { sim }).run(sim)).captured);
+    for (let round = 0; round < checkpoints; round++) {
+      for (let i = 0; i < 300; i++) script.addCommand(`${round} ${i}`, 1 + (i % 11));
+      const marker = script.addMarker().index;
+      const { root } = store.storeCheckpoint((await new ApplierHarness(script, { sim }).run(sim)).captured);
       script.add(EntryKind.outcome, encodeOutcome({ verdict: 'agreed', marker, root }));
     }
-    for (let i = 0; i < 300; i++) script.say(`end ${i}`, 1 + (i % 11));
-    old.whole = await new Applying(script, { sim }).run(sim);
+    for (let i = 0; i < 300; i++) script.addCommand(`end ${i}`, 1 + (i % 11));
+    old.finalState = await new ApplierHarness(script, { sim }).run(sim);
     return old;
   }
 }
 
 /** Creates the new cluster and applies its initial log. */
-async function recover(old: Old, log: GroupLog, remains?: SurvivingReplica) {
+async function recover(old: OldNode, log: GroupLog, survivor?: SurvivingReplica) {
   const from = { log, checkpoints: old.store };
   const to = { log: memoryLog(scheduler), checkpoints: new FakeChunkStore(scheduler) };
-  const found = remains ?? (await inspectSurvivor(from, simHasher));
+  const found = survivor ?? (await inspectSurvivor(from, simHasher));
   await bootstrapFromSurvivor(from, found, FOUNDER, to, simHasher);
 
-  const [birth] = to.log.configurations;
-  if (birth === undefined) throw new Error('there is a birth');
-  const entries = await entriesOf(to.log);
+  const [firstEntry] = to.log.configurations;
+  if (firstEntry === undefined) throw new Error('the log has no genesis entry');
+  const entries = await readEntries(to.log);
   // Place each entry at its index, as a script does. The entries that the checkpoint covers are never read.
-  const placed: Entry[] = new Array(to.log.last.index).fill(birth);
+  const placed: Entry[] = new Array(to.log.last.index).fill(firstEntry);
   for (const entry of entries) placed[entry.index - 1] = entry;
-  const born = openGenesisEntry(birth.frame, simHasher);
-  const script = Object.assign(Object.create(Script.prototype) as Script, { born, entries: placed });
+  const genesisEntry = openGenesisEntry(firstEntry.frame, simHasher);
+  const script = Object.assign(Object.create(ScriptedLog.prototype) as ScriptedLog, {
+    genesisEntry,
+    entries: placed,
+  });
   const [manifest] = to.checkpoints.list;
   const { sim } = old;
-  let applying: Applying;
+  let applying: ApplierHarness;
   let root: CheckpointRoot | null = null;
-  if (manifest === undefined) applying = new Applying(script, { sim });
+  if (manifest === undefined) applying = new ApplierHarness(script, { sim });
   else {
     const deps = { ...old.sim.node(`reader${sim.nodes.length}`).ports, scheduler };
     const loaded = await new Promise<NonNullable<Parameters<Parameters<typeof loadCheckpoint>[2]>[1]>>(
@@ -143,67 +146,67 @@ async function recover(old: Old, log: GroupLog, remains?: SurvivingReplica) {
       },
     );
     root = decodeRoot(to.checkpoints.chunks.get(manifest.root) as Uint8Array);
-    applying = new Applying(script, { sim, from: { at: manifest.anchor, sessions: loaded.sessions } });
+    applying = new ApplierHarness(script, { sim, from: { at: manifest.anchor, sessions: loaded.sessions } });
     applying.machine.installSnapshot(loaded.machine);
   }
   await applying.run(sim, to.log.last.index);
   expect(applying.failures).toEqual([]);
   expect(applying.faults).toEqual([]);
-  return { remains: found, to, entries, birth, root, applying };
+  return { survivor: found, to, entries, firstEntry, root, applying };
 }
 
 describe('a cluster created from one surviving replica', () => {
   it('accepts a checkpoint in which a large value repeats its chunks', async () => {
-    const { store, script } = await Old.make(1);
+    const { store, script } = await OldNode.make(1);
     const manifest = store.list[0] as Manifest;
     const root = decodeRoot(store.chunks.get(manifest.root) as Uint8Array);
     const header = { ...root, format: { version: 1, minBytes: 256, targetBytes: 300, maxBytes: 320 } };
     const sections = new Map([
       ['machine', itemSource([{ key: Uint8Array.of(1), value: new Uint8Array(50_000) }])],
     ]);
-    const cutter = new CheckpointCutter({ header, sections, hasher: simHasher });
-    for (const { name, bytes } of cutter.step(Number.POSITIVE_INFINITY)) store.chunks.set(name, bytes);
-    store.list = [{ ...manifest, root: cutter.result?.name ?? manifest.root }];
+    const chunker = new CheckpointCutter({ header, sections, hasher: simHasher });
+    for (const { name, bytes } of chunker.step(Number.POSITIVE_INFINITY)) store.chunks.set(name, bytes);
+    store.list = [{ ...manifest, root: chunker.result?.name ?? manifest.root }];
     const { checkpoint } = await inspectSurvivor(
-      { log: logOf(script.entries), checkpoints: store },
+      { log: createLog(script.entries), checkpoints: store },
       simHasher,
     );
-    expect(checkpoint?.root).toBe(cutter.result?.name);
+    expect(checkpoint?.root).toBe(chunker.result?.name);
   });
 
   it('has the whole log at the same indices if there is no checkpoint', async () => {
-    const old = await Old.make();
-    const { entries, birth, applying, to, remains } = await recover(old, logOf(old.script.entries));
-    expect(remains).toMatchObject({ cluster: CLUSTER, group: GROUP, checkpoint: null });
-    expect(applying.machine.words).toEqual(old.whole.machine.words);
-    expect(itemsOf(applying.applier.sessions)).toEqual(itemsOf(old.whole.applier.sessions));
+    const old = await OldNode.make();
+    const { entries, firstEntry, applying, to, survivor } = await recover(old, createLog(old.script.entries));
+    expect(survivor).toMatchObject({ cluster: CLUSTER, group: GROUP, checkpoint: null });
+    expect(applying.machine.words).toEqual(old.finalState.machine.words);
+    expect(captureItems(applying.applier.sessions)).toEqual(captureItems(old.finalState.applier.sessions));
 
     const places = (all: readonly Entry[]) => all.map(({ index, term, stamp }) => [index, term, stamp]);
     expect(places(entries)).toEqual(places(old.script.entries));
     const [ours, theirs] = [new Framer(FOUNDER.cluster, simHasher), new Framer(CLUSTER, simHasher)];
     expect(entries.every((entry) => ours.verify(entry) && !theirs.verify(entry))).toBe(true);
-    expect(decodeGenesis(payloadOf(birth))).toEqual({
+    expect(decodeGenesis(payloadOf(firstEntry))).toEqual({
       cluster: FOUNDER.cluster,
       group: GROUP,
       configuration: { voters: [FOUNDER.member], outgoing: [], learners: [] },
       machineVersion: 1,
     });
-    expect(to.log.configurations).toEqual([birth]);
+    expect(to.log.configurations).toEqual([firstEntry]);
     expect(to.log.hardState).toEqual({ term: 7, vote: null, commit: 302, doubt: false });
   });
 
   it('has the newest agreed checkpoint, and the log after it', async () => {
-    const old = await Old.make(2);
-    const log = logOf(old.script.entries);
-    const { remains, applying, to, root, entries, birth } = await recover(old, log);
+    const old = await OldNode.make(2);
+    const log = createLog(old.script.entries);
+    const { survivor, applying, to, root, entries, firstEntry } = await recover(old, log);
     const [, newest] = old.store.list;
-    expect(remains.checkpoint).toEqual(newest);
+    expect(survivor.checkpoint).toEqual(newest);
     expect(to.checkpoints.list).toMatchObject([{ anchor: newest?.anchor, agreed: true }]);
     expect(root).toMatchObject({ cluster: FOUNDER.cluster, group: GROUP });
     expect([to.log.base, to.log.last]).toEqual([newest?.anchor, log.last]);
-    expect(to.log.configurations).toEqual([birth]);
-    expect(applying.machine.words).toEqual(old.whole.machine.words);
-    expect(itemsOf(applying.applier.sessions)).toEqual(itemsOf(old.whole.applier.sessions));
+    expect(to.log.configurations).toEqual([firstEntry]);
+    expect(applying.machine.words).toEqual(old.finalState.machine.words);
+    expect(captureItems(applying.applier.sessions)).toEqual(captureItems(old.finalState.applier.sessions));
     // The outcome entry of the old checkpoint is emptied, because it names a root hash that the new cluster does not have.
     expect(entries[0]?.kind).toBe(EntryKind.empty);
     expect(to.checkpoints.leased).toEqual([]);
@@ -211,73 +214,73 @@ describe('a cluster created from one surviving replica', () => {
   });
 
   it('starts from the checkpoint before a damaged one, and ignores an unagreed one', async () => {
-    const old = await Old.make(3);
+    const old = await OldNode.make(3);
     const [first, second, third] = old.store.list;
     if (first === undefined || second === undefined || third === undefined)
       throw new Error('there are three');
     old.store.list = [first, second, { ...third, agreed: false }];
     old.store.chunks.delete(second.root);
-    const { remains, applying } = await recover(old, logOf(old.script.entries));
-    expect(remains.checkpoint).toEqual(first);
-    expect(applying.machine.words).toEqual(old.whole.machine.words);
+    const { survivor, applying } = await recover(old, createLog(old.script.entries));
+    expect(survivor.checkpoint).toEqual(first);
+    expect(applying.machine.words).toEqual(old.finalState.machine.words);
   });
 
   it('is created from the checkpoint alone if the log does not reach it', async () => {
-    const old = await Old.make(1);
+    const old = await OldNode.make(1);
     const [{ anchor }] = old.store.list as [FakeChunkStore['list'][number]];
-    const state = (await new Applying(old.script, old).run(old.sim, anchor.index)).machine.words;
+    const state = (await new ApplierHarness(old.script, old).run(old.sim, anchor.index)).machine.words;
     // The checkpoint was being installed when the node stopped.
-    const { remains, applying, to } = await recover(old, logOf(old.script.entries.slice(0, 40)));
-    const { configuration } = decodeGenesis(payloadOf(old.script.born.entry));
-    expect(remains).toMatchObject({ last: anchor, committed: anchor.index, configuration });
+    const { survivor, applying, to } = await recover(old, createLog(old.script.entries.slice(0, 40)));
+    const { configuration } = decodeGenesis(payloadOf(old.script.genesisEntry.entry));
+    expect(survivor).toMatchObject({ last: anchor, committed: anchor.index, configuration });
     expect([to.log.base, to.log.last]).toEqual([anchor, anchor]);
     expect(applying.machine.words).toEqual(state);
   });
 
   it('skips the commands that the old cluster skipped', async () => {
-    const old = await Old.make();
+    const old = await OldNode.make();
     const { script, sim } = old;
-    const bad = script.say('never');
+    const bad = script.addCommand('never');
     const skip = { entry: nameOfEntry(bad), by: toPeerId('n1'), reason: 'a test' };
-    script.say('after it');
+    script.addCommand('after it');
     script.add(EntryKind.skip, encodeSkip(skip));
-    const whole = await new Applying(script, { sim }).run(sim);
+    const whole = await new ApplierHarness(script, { sim }).run(sim);
     expect(whole.machine.words).not.toContain('never');
-    const { applying } = await recover(old, logOf(script.entries));
+    const { applying } = await recover(old, createLog(script.entries));
     expect(applying.machine.words).toEqual(whole.machine.words);
-    expect(itemsOf(applying.applier.sessions)).toEqual(itemsOf(whole.applier.sessions));
+    expect(captureItems(applying.applier.sessions)).toEqual(captureItems(whole.applier.sessions));
   });
 
   it('keeps machine versions, ticks and the entries of strategies', async () => {
-    const old = await Old.make();
+    const old = await OldNode.make();
     const { script, store } = old;
     const kept = [
       script.add(EntryKind.version, encodeMachineVersion(2)),
       script.add(EntryKind.tick, new Uint8Array(0)),
       script.add(EntryKind.sync, Uint8Array.of(1, 2, 3)),
     ];
-    const from = { log: logOf(script.entries), checkpoints: store };
+    const from = { log: createLog(script.entries), checkpoints: store };
     const to = { log: memoryLog(scheduler), checkpoints: null };
     await bootstrapFromSurvivor(from, await inspectSurvivor(from, simHasher), FOUNDER, to, simHasher);
     const facts = (entries: readonly Entry[]) =>
       entries.map((entry) => [entry.index, entry.kind, entry.stamp, ...payloadOf(entry)]);
-    expect(facts((await entriesOf(to.log)).slice(-3))).toEqual(facts(kept));
+    expect(facts((await readEntries(to.log)).slice(-3))).toEqual(facts(kept));
   });
 
   it('rejects damaged or unknown data', async () => {
-    const old = await Old.make();
+    const old = await OldNode.make();
     const { entries } = old.script;
     const damaged = entries.map((entry) =>
       entry.index === 200
         ? { ...entry, frame: entry.frame.map((byte, i) => (i === 50 ? byte ^ 1 : byte)) }
         : entry,
     );
-    await expect(recover(old, logOf(damaged))).rejects.toMatchObject({
+    await expect(recover(old, createLog(damaged))).rejects.toMatchObject({
       code: 'STORAGE_CORRUPT',
       message: expect.stringMatching(/entry 200/),
     });
     old.script.add(99 as EntryKind, new Uint8Array(0));
-    await expect(recover(old, logOf(entries))).rejects.toMatchObject({
+    await expect(recover(old, createLog(entries))).rejects.toMatchObject({
       code: 'STORAGE_VERSION',
       message: expect.stringMatching(/kind 99/),
     });
@@ -285,23 +288,23 @@ describe('a cluster created from one surviving replica', () => {
 });
 
 describe('the data of a surviving replica', () => {
-  const remainsOf = async (old: Old, log: GroupLog) =>
+  const inspect = async (old: OldNode, log: GroupLog) =>
     await inspectSurvivor({ log, checkpoints: old.store }, simHasher);
 
   it('is summarized in numbers', async () => {
-    const old = await Old.make(1);
+    const old = await OldNode.make(1);
     const { script } = old;
     const { last } = script;
-    const found = await remainsOf(
+    const found = await inspect(
       old,
-      logOf(script.entries, { ...HEARD, commit: 400 as Index, doubt: true }),
+      createLog(script.entries, { ...LATER_TERM_STATE, commit: 400 as Index, doubt: true }),
     );
     expect(found).toMatchObject({ last: cursor(2, last), committed: 400, term: 7, doubt: true });
     expect(found.time).toBe(script.entries.at(-1)?.stamp);
     expect(found.configuration).toEqual(OTHERS);
     // Entries covered by an agreed checkpoint are committed, regardless of the log's commit index.
     const [{ anchor }] = old.store.list as [FakeChunkStore['list'][number]];
-    expect((await remainsOf(old, logOf(script.entries))).committed).toBe(anchor.index);
+    expect((await inspect(old, createLog(script.entries))).committed).toBe(anchor.index);
   });
 
   it('is empty if it never belonged to a cluster', async () => {
@@ -313,26 +316,26 @@ describe('the data of a surviving replica', () => {
   });
 
   it('shows the committed entries that were lost with a damaged checkpoint', async () => {
-    const old = await Old.make(2);
+    const old = await OldNode.make(2);
     const [first, second] = old.store.list;
     if (first === undefined || second === undefined) throw new Error('there are two');
     old.store.chunks.delete(second.root);
     // The second checkpoint was being installed when the node stopped.
-    const found = await remainsOf(old, logOf(old.script.entries.slice(0, first.anchor.index + 5)));
+    const found = await inspect(old, createLog(old.script.entries.slice(0, first.anchor.index + 5)));
     expect(found).toMatchObject({ checkpoint: first, committed: second.anchor.index });
     expect(found.last.index).toBe(first.anchor.index + 5);
   });
 
   it('is not enough if the checkpoint before its log is gone', async () => {
-    const old = await Old.make(1);
+    const old = await OldNode.make(1);
     const { entries } = old.script;
     const corrupt = { code: 'STORAGE_CORRUPT' };
     const [{ anchor, root }] = old.store.list as [FakeChunkStore['list'][number]];
-    const log = logOf(entries);
+    const log = createLog(entries);
     await new Promise<void>((resolve) => log.prunePrefix(anchor.index, () => resolve()));
-    expect((await remainsOf(old, log)).checkpoint?.root).toBe(root);
+    expect((await inspect(old, log)).checkpoint?.root).toBe(root);
     old.store.chunks.delete(root);
-    await expect(remainsOf(old, log)).rejects.toMatchObject({
+    await expect(inspect(old, log)).rejects.toMatchObject({
       ...corrupt,
       message: expect.stringMatching(/log starts after/),
     });

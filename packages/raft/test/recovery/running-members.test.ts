@@ -50,8 +50,8 @@ async function call(answers: Answers) {
   const transport = { attach } as unknown as Transport;
   const self = { node: toPeerId('n3'), incarnation: toIncarnation('3'.repeat(32)) };
   const call = { self, network: toNetworkId('test'), keys: [new Uint8Array(16)], withinMs: 3_000 };
-  const remains = { cluster: CLUSTER, group: GROUP, configuration };
-  const found = await sim.complete(findRunning(remains, { ...call, transport, clock, random }));
+  const survivor = { cluster: CLUSTER, group: GROUP, configuration };
+  const found = await sim.complete(findRunning(survivor, { ...call, transport, clock, random }));
   return { found, ms: sim.now, local: output[0]?.local() };
 }
 

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { runner } from './support/commands.ts';
+import { createRunner } from './support/commands.ts';
 import { replay } from './support/script.ts';
 
 const folder = import.meta.dirname;
@@ -14,7 +14,7 @@ describe('scenarios', () => {
     const path = join(folder, name);
     it(`${name} produces its expected trace`, async () => {
       // The script is its own snapshot. A failure shows the diff, and `scenarios:update` rewrites the file.
-      await expect(replay(readFileSync(path, 'utf8'), runner())).toMatchFileSnapshot(path);
+      await expect(replay(readFileSync(path, 'utf8'), createRunner())).toMatchFileSnapshot(path);
     });
   }
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { runner } from './support/commands.ts';
+import { createRunner } from './support/commands.ts';
 import { replay } from './support/script.ts';
 
 const golden = `# A node alone.
@@ -13,7 +13,7 @@ read a
   a fails read 1
 `;
 
-const replayed = (script: string): string => replay(script, runner());
+const replayed = (script: string): string => replay(script, createRunner());
 
 describe('scripts', () => {
   it('are reproduced exactly when their traces are right', () => {

@@ -4,13 +4,13 @@ import { describe, expect, it } from 'vitest';
 import type { GroupEvent } from '../../src/api/events.ts';
 import { eventStream, GroupEvents } from '../../src/status/events.ts';
 
-function begun(buffer: number): { events: GroupEvents; stream: AsyncIterableIterator<GroupEvent> } {
+function openStream(buffer: number): { events: GroupEvents; stream: AsyncIterableIterator<GroupEvent> } {
   const events = new GroupEvents();
   const { clock } = new Simulation().node('n').ports;
   return { events, stream: eventStream(events, clock, { buffer }) };
 }
 
-async function rest(stream: AsyncIterableIterator<GroupEvent>): Promise<unknown[]> {
+async function collectRemaining(stream: AsyncIterableIterator<GroupEvent>): Promise<unknown[]> {
   const seen: unknown[] = [];
   for await (const event of stream) {
     if (event.type === 'note') seen.push(event.text);
@@ -23,16 +23,16 @@ const closed = new SmaltiError('GROUP_CLOSED', 'closed');
 
 describe('the events of a group, for one reader', () => {
   it('are buffered while it is busy, keeping the newest and counting those dropped', async () => {
-    const { events, stream } = begun(4);
+    const { events, stream } = openStream(4);
     const first = stream.next();
     for (let i = 0; i < 10; i++) events.emit({ type: 'note', level: 'info', text: `${i}` });
     events.close(closed);
     expect((await first).value).toMatchObject({ type: 'note', text: '0' });
-    expect(await rest(stream)).toEqual([6, '7', '8', '9']);
+    expect(await collectRemaining(stream)).toEqual([6, '7', '8', '9']);
   });
 
   it('are counted from zero after a missed event has been delivered', async () => {
-    const { events, stream } = begun(2);
+    const { events, stream } = openStream(2);
     const note = (text: string): void => events.emit({ type: 'note', level: 'info', text });
     const first = stream.next();
     for (const text of 'abcd') note(text);
@@ -41,11 +41,11 @@ describe('the events of a group, for one reader', () => {
     note('e');
     note('f');
     events.close(closed);
-    expect(await rest(stream)).toEqual([2, 'f']);
+    expect(await collectRemaining(stream)).toEqual([2, 'f']);
   });
 
   it('carry a timestamp, omit positions, and end with the group', async () => {
-    const { events, stream } = begun(8);
+    const { events, stream } = openStream(8);
     const first = stream.next();
     const at = { index: 1, term: 1 } as never;
     events.emit({ type: 'position', position: 'log', from: at, to: at });
@@ -58,6 +58,6 @@ describe('the events of a group, for one reader', () => {
   });
 
   it.each([1, 0, 1.5, Number.NaN])('cannot have a buffer size of %s', (buffer) => {
-    expect(() => begun(buffer)).toThrow('option buffer');
+    expect(() => openStream(buffer)).toThrow('option buffer');
   });
 });

@@ -1,20 +1,20 @@
 import type { Index } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
-import { Age } from '../../src/status/staleness.ts';
+import { Staleness } from '../../src/status/staleness.ts';
 
 function started(): {
-  age: Age;
+  age: Staleness;
   at: (now: number) => void;
   note: (at: number, index: number, applied: number) => void;
 } {
   let time = 0;
-  const age = new Age(() => time);
+  const age = new Staleness(() => time);
   return {
     age,
     at: (now) => {
       time = now;
     },
-    note: (at, index, applied) => age.note({ at, index: index as Index }, applied as Index),
+    note: (at, index, applied) => age.recordBound({ at, index: index as Index }, applied as Index),
   };
 }
 
@@ -23,7 +23,7 @@ describe('the age of the applied state', () => {
     const { age, at, note } = started();
     at(100);
     expect(age.ms).toBeNull();
-    age.note(null, 5 as Index);
+    age.recordBound(null, 5 as Index);
     note(60, 7, 5);
     expect(age.ms).toBeNull();
     age.applied(6 as Index);

@@ -19,12 +19,12 @@ export const BUGS: readonly Bug[] = [
       'older-node-gets-the-extension': {
         what: 'An older node may connect after the target is stored',
         file: 'packages/raft/src/members/presences.ts',
-        find: 'export const EXTENSION_SINCE = 3;',
-        replace: 'export const EXTENSION_SINCE = 3;\nconst ACCEPTED_SINCE = 1;',
+        find: 'export const MIN_EXTENSION_PROTOCOL = 3;',
+        replace: 'export const MIN_EXTENSION_PROTOCOL = 3;\nconst ACCEPTED_SINCE = 1;',
         also: [
           {
             file: 'packages/raft/src/members/presences.ts',
-            find: 'if (bond.protocol >= EXTENSION_SINCE) return false;',
+            find: 'if (bond.protocol >= MIN_EXTENSION_PROTOCOL) return false;',
             replace: 'if (bond.protocol >= ACCEPTED_SINCE) return false;',
           },
           {
@@ -110,7 +110,7 @@ export const BUGS: readonly Bug[] = [
       also: [
         {
           file: 'packages/raft/src/members/policy.ts',
-          find: 'growth(view, settings).length > 0)',
+          find: 'learnersToPromote(view, settings).length > 0)',
           replace: 'false)',
         },
       ],
@@ -166,8 +166,8 @@ export const BUGS: readonly Bug[] = [
       'every-permitted-node-bootstraps': {
         what: 'Each node that receives init writes a genesis entry',
         file: BOOTSTRAP,
-        find: 'if (founder !== self) return',
-        replace: 'if (founder !== self && !voters.includes(self)) return',
+        find: 'if (bootstrapper !== self)\n      return',
+        replace: 'if (bootstrapper !== self && !voters.includes(self)) return',
       },
     },
   ),

@@ -35,7 +35,8 @@ export const BUGS: readonly Bug[] = [
       'stalled-counts-as-full': {
         what: 'A node that cannot write a checkpoint reports its memory as full',
         marks: {
-          'own-stall': '(this.detector.stall && memory.report({ used: 1, limit: 1 }), this.detector.stall)',
+          'own-stall':
+            '(this.stallDetector.stall && memory.report({ used: 1, limit: 1 }), this.stallDetector.stall)',
         },
       },
       'one-stall-holds-commands': {

@@ -223,7 +223,7 @@ const SHORT_PAUSES = { 'raft/bounds:MAX_PAUSE_MS': 500 };
  * progress.
  */
 const LOW_CREDIT_FRACTION = 1 / 4;
-const LITTLE_CREDIT = { 'raft/sync-host:DEFAULT_STALL_MS': 4_000, 'raft/bounds:CREDIT_FACTOR': 1 };
+const LITTLE_CREDIT = { 'raft/sync-host:DEFAULT_STALL_MS': 4_000, 'raft/bounds:UNSTORED_PROGRESS_FACTOR': 1 };
 
 /** The faults allowed when all disks are needed: none of them destroys or corrupts a disk. */
 const DISK_PRESERVING_FAULTS: ReadonlySet<string> = new Set([

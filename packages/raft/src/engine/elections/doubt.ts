@@ -1,5 +1,5 @@
 import type { Index, MemberKey, Term } from '@smalti/core';
-import { type Core, note } from '../state/core.ts';
+import { type Core, emitLogLine } from '../state/core.ts';
 import { neededInDoubt, votersOf } from '../state/quorum.ts';
 
 /*
@@ -26,9 +26,9 @@ function awaitsVoters({ now, awaitsVotersUntil, log, bonded, options }: Core): b
  * Returns the nodes that a candidate asks for votes. Without a quorum of votes that are not marked as doubtful, the candidate needs the
  * votes of all these nodes.
  */
-export function nodesAskedForVotes({ log, witnesses }: Core): MemberKey[] {
+export function nodesAskedForVotes({ log, rollbackReporters }: Core): MemberKey[] {
   const needed = neededInDoubt(log.configuration);
-  return witnesses.size === 0 ? needed : [...new Set([...needed, ...witnesses])];
+  return rollbackReporters.size === 0 ? needed : [...new Set([...needed, ...rollbackReporters])];
 }
 
 /**
@@ -50,8 +50,8 @@ export function recordLogEnd(core: Core, term: Term, logEnd: Index): void {
 export function endDoubt(core: Core): void {
   core.doubt = false;
   core.doubtEnds = null;
-  core.witnesses.clear();
+  core.rollbackReporters.clear();
   core.disk.softDirty = true;
   core.effects.push({ type: 'sure' });
-  note(core, 'info', "log recovery complete; this node's votes count normally again");
+  emitLogLine(core, 'info', "log recovery complete; this node's votes count normally again");
 }

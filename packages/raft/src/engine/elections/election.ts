@@ -4,12 +4,19 @@ import { nextStamp, stageEntries } from '../persistence.ts';
 import { isBoundByLease, leaderIsAlive } from '../reads/lease.ts';
 import { forgetReads } from '../reads/reads.ts';
 import { broadcastAppends, newPeer, trackedPeers } from '../replication/replication.ts';
-import { type Core, diskIsStalled, isSelfVoter, note, resetElectionTimer, send } from '../state/core.ts';
+import {
+  type Core,
+  diskIsStalled,
+  emitLogLine,
+  isSelfVoter,
+  resetElectionTimer,
+  send,
+} from '../state/core.ts';
 import { hasQuorum, quorumIsLost, votersOf } from '../state/quorum.ts';
 import { dropBufferedEntries, endSession } from '../sync-session/session-state.ts';
-import { boundClock } from '../time/calendar.ts';
+import { recordClockBounds } from '../time/calendar.ts';
 import { forgetClocks, noteClock } from '../time/group-time.ts';
-import { excuseDowntime } from '../time/time-jumps.ts';
+import { allowUnloggedDowntime } from '../time/time-jumps.ts';
 import { stepDownBackoffMs } from '../timing.ts';
 import { isDoubtful, nodesAskedForVotes, shouldCampaignAsStandIn } from './doubt.ts';
 import { beginMeasuring, noteSuccession } from './slow-leader.ts';
@@ -40,7 +47,7 @@ export function becomeFollower(core: Core, term: Term, leader: MemberKey | null)
     core.verified = Math.max(core.commit, core.log.base.index, fetched) as Index;
     dropBufferedEntries(core);
     core.matchedCommit = 0 as Index;
-    core.announced = 0 as Index;
+    core.leaderCommit = 0 as Index;
     // Committed entries always match, so acknowledging them would not answer the leader's first probe.
     core.acked = core.commit;
     core.ackOwed = false;
@@ -53,7 +60,7 @@ export function becomeFollower(core: Core, term: Term, leader: MemberKey | null)
 /** Gives up leadership or a campaign, without a successor and without changing the term. */
 export function stepDown(core: Core, why: string, level: 'info' | 'warn' = 'warn'): void {
   const action = core.role === 'leader' ? 'stepping down as leader of' : 'not campaigning in';
-  note(core, level, `${action} term ${core.term}: ${why}`);
+  emitLogLine(core, level, `${action} term ${core.term}: ${why}`);
   becomeFollower(core, core.term, null);
   // Let other nodes campaign first, because the reason for stepping down may persist.
   core.electionAt = Math.max(core.electionAt, core.now + stepDownBackoffMs(core.options));
@@ -115,7 +122,7 @@ export function campaign(core: Core): void {
   core.votes.clear();
   forgetReads(core);
   core.votes.set(core.options.self, isDoubtful(core) ? 'doubtful' : 'granted');
-  ask(core, { type: 'pre-vote', term: (core.term + 1) as Term, last: core.log.last });
+  requestVotes(core, { type: 'pre-vote', term: (core.term + 1) as Term, last: core.log.last });
   countVotes(core);
 }
 
@@ -135,10 +142,10 @@ function startElection(core: Core, transfer = false): void {
   core.votes.clear();
   forgetClocks(core);
   resetElectionTimer(core);
-  ask(core, { type: 'vote', term: core.term, last: core.log.last, transfer });
+  requestVotes(core, { type: 'vote', term: core.term, last: core.log.last, transfer });
 }
 
-function ask(core: Core, question: PreVote | Vote): void {
+function requestVotes(core: Core, question: PreVote | Vote): void {
   for (const member of nodesAskedForVotes(core)) {
     if (member !== core.options.self) send(core, member, question);
   }
@@ -190,7 +197,7 @@ export function handleVoteReply(core: Core, from: MemberKey, message: VoteReply)
   if (message.granted && message.term !== asked) return;
   // Only a granted vote is certain to answer this election's request.
   if (message.type === 'vote-reply' && message.granted)
-    boundClock(core, from, message.clock, core.clocks.electionAt);
+    recordClockBounds(core, from, message.clock, core.clocks.electionAt);
   core.votes.set(from, message.granted ? (message.doubtful ? 'doubtful' : 'granted') : 'refused');
   countVotes(core);
 }
@@ -220,14 +227,14 @@ function becomeLeader(core: Core): void {
   core.peers.clear();
   core.doubtEnds = null;
   core.transfer = null;
-  core.settled = 0 as Index;
+  core.handledConfigurationIndex = 0 as Index;
   core.round = 0;
   beginMeasuring(core);
   forgetReads(core);
   for (const key of trackedPeers(core)) newPeer(core, key);
   // Raft §8: commits and reads must wait for an entry of the new term.
   core.termStart = (core.log.last.index + 1) as Index;
-  excuseDowntime(core);
+  allowUnloggedDowntime(core);
   const stamp = nextStamp(core);
   const empty = { kind: EntryKind.empty, payload: new Uint8Array(0) };
   stageEntries(core, core.options.framer.seal([empty], (core.log.last.index + 1) as Index, core.term, stamp));

@@ -1,5 +1,5 @@
 import type { MemberKey, Term } from '@smalti/core';
-import { type Core, isImplausibleTerm, note } from '../state/core.ts';
+import { type Core, emitLogLine, isImplausibleTerm } from '../state/core.ts';
 import { becomeFollower, stepDown } from './election.ts';
 
 /**
@@ -7,23 +7,23 @@ import { becomeFollower, stepDown } from './election.ts';
  * votes that are not marked as doubtful
  * are dropped.
  *
- * @param witness the peer, if it is in this group. An election then needs that peer's vote too, because the lost entries may have made that
+ * @param reporter the peer, if it is in this group. An election then needs that peer's vote too, because the lost entries may have made that
  * peer a voter.
  * @param term the peer's term. This node stops following earlier leaders, because it may have promised to do so before the rollback.
  */
-export function distrust(core: Core, witness: MemberKey | null, term: Term): void {
+export function handleRollback(core: Core, reporter: MemberKey | null, term: Term): void {
   if (!core.doubt) {
     core.doubt = true;
     // Like a vote, the doubt flag (possible log loss) must be on disk before any message is sent.
     core.disk.hardDirty = true;
-    note(
+    emitLogLine(
       core,
       'warn',
       "possible log loss: this node's votes do not count towards an ordinary quorum until it has all committed entries",
     );
   }
   core.doubtEnds = null;
-  if (witness !== null) core.witnesses.add(witness);
+  if (reporter !== null) core.rollbackReporters.add(reporter);
   core.outbox = core.outbox.filter(({ message }) => !('doubtful' in message) || message.doubtful);
   if (core.role !== 'follower') stepDown(core, 'it may have lost entries');
   if (term > core.term && !isImplausibleTerm(core, term)) becomeFollower(core, term, null);

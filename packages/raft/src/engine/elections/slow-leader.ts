@@ -1,5 +1,5 @@
 import { type Index, type MemberKey, memberId } from '@smalti/core';
-import { type Core, note } from '../state/core.ts';
+import { type Core, emitLogLine } from '../state/core.ts';
 import { hasQuorum } from '../state/quorum.ts';
 import { newDiskWindow, newLoopWindow } from '../state/substates.ts';
 import { longPauseMs, relatedPausesMs, timingScale } from '../timing.ts';
@@ -34,7 +34,7 @@ const COOLDOWN_MS = 60_000;
 const SUCCESSOR_HOLD_MS = 600_000;
 
 /** Scales one of the durations above to the election timeout. */
-function scaled(core: Core, ms: number): number {
+function scaleToTimeout(core: Core, ms: number): number {
   return ms * timingScale(core.options.electionMinMs);
 }
 
@@ -47,11 +47,14 @@ export function beginMeasuring({ slowness, now }: Core): void {
 
 /** Records that this node is taking over by a leadership transfer. */
 export function noteSuccession(core: Core): void {
-  core.slowness.successor = { term: core.term, holdUntil: core.now + scaled(core, SUCCESSOR_HOLD_MS) };
+  core.slowness.successor = {
+    term: core.term,
+    holdUntil: core.now + scaleToTimeout(core, SUCCESSOR_HOLD_MS),
+  };
 }
 
 /** Returns why this node was recently found to be a slow leader, and what it did about that; or null. */
-export function slownessOf({ slowness: { finding }, now }: Core): string | null {
+export function describeSlowness({ slowness: { finding }, now }: Core): string | null {
   return finding !== null && now < finding.until ? finding.text : null;
 }
 
@@ -75,7 +78,7 @@ export function checkDisk(core: Core): void {
   const { write } = slowness;
   if (write === null || core.disk.durable < write.index) return;
   slowness.write = null;
-  const slowMs = scaled(core, SLOW_MS);
+  const slowMs = scaleToTimeout(core, SLOW_MS);
   const tookMs = now - write.at;
   if (tookMs >= slowMs) slowness.disk ??= newDiskWindow(write.at);
   const window = slowness.disk;
@@ -89,13 +92,14 @@ export function checkDisk(core: Core): void {
     }
   }
   const meanMs = window.totalMs / window.writes;
-  const isFull = window.slowWrites >= MIN_SLOW_SAMPLES && now >= window.since + scaled(core, DISK_WINDOW_MS);
+  const isFull =
+    window.slowWrites >= MIN_SLOW_SAMPLES && now >= window.since + scaleToTimeout(core, DISK_WINDOW_MS);
   if (meanMs < slowMs || isFull) slowness.disk = null;
   if (meanMs < slowMs || !isFull) return;
   const fast = [...window.fastAcks].filter(([, count]) => count >= MIN_FAST_SHARE * window.slowWrites);
   const reason = `disk is slow: writes took ${Math.round(meanMs)} ms on average`;
   // If no follower is faster, either the disks are equally slow or the disk is not the cause of the delay.
-  if (fast.length > 0) stepAside(core, reason, new Set(fast.map(([key]) => key)));
+  if (fast.length > 0) transferToFaster(core, reason, new Set(fast.map(([key]) => key)));
 }
 
 // The event loop
@@ -129,18 +133,18 @@ export function timeHeartbeatReply(
 export function checkEventLoop(core: Core, lateMs: number): void {
   const { slowness, now } = core;
   const window = slowness.loop;
-  if (lateMs >= scaled(core, SLOW_MS)) {
-    window.lateBeats += 1;
+  if (lateMs >= scaleToTimeout(core, SLOW_MS)) {
+    window.lateHeartbeats += 1;
     window.blockedMs += lateMs;
   }
   checkPause(core, lateMs);
-  if (now < window.since + scaled(core, LOOP_WINDOW_MS)) return;
+  if (now < window.since + scaleToTimeout(core, LOOP_WINDOW_MS)) return;
   const blockedShare = window.blockedMs / (now - window.since);
   if (blockedShare < MAX_HEALTHY_BLOCKED_SHARE) slowness.successor = null;
-  if (blockedShare >= MIN_SLOW_BLOCKED_SHARE && window.lateBeats >= MIN_SLOW_SAMPLES) {
+  if (blockedShare >= MIN_SLOW_BLOCKED_SHARE && window.lateHeartbeats >= MIN_SLOW_SAMPLES) {
     const reason = `event loop is slow: it was blocked for ${Math.round(100 * blockedShare)}% of the time`;
     const fast = responsiveFollowers(core);
-    if (fast.size > 0) stepAside(core, reason, fast, isNewSuccessor(core));
+    if (fast.size > 0) transferToFaster(core, reason, fast, isNewSuccessor(core));
   }
   slowness.loop = newLoopWindow(now);
 }
@@ -150,7 +154,7 @@ function responsiveFollowers(core: Core): ReadonlySet<MemberKey> {
   const { replyDelays, rounds } = core.slowness.loop;
   const responsive = new Set<MemberKey>();
   for (const [key, delays] of replyDelays) {
-    const limit = Math.min(...delays) + scaled(core, SLOW_MS) / 2;
+    const limit = Math.min(...delays) + scaleToTimeout(core, SLOW_MS) / 2;
     const prompt = delays.filter((delay) => delay <= limit).length;
     if (prompt >= Math.max(MIN_SLOW_SAMPLES, MIN_FAST_SHARE * rounds)) responsive.add(key);
   }
@@ -169,7 +173,7 @@ function checkPause(core: Core, lateMs: number): void {
   if (!again) return;
   const reason = `event loop was blocked repeatedly, last for ${Math.round(lateMs)} ms`;
   const responsive = [...core.peers.keys()].filter((key) => isResponsive(core, key));
-  stepAside(core, reason, new Set(responsive), isNewSuccessor(core));
+  transferToFaster(core, reason, new Set(responsive), isNewSuccessor(core));
 }
 
 function isNewSuccessor({ slowness: { successor }, term, now }: Core): boolean {
@@ -184,11 +188,11 @@ function isNewSuccessor({ slowness: { successor }, term, now }: Core): boolean {
  *
  * @param mayBeLoad true if the slowness may be caused by the load of leading.
  */
-function stepAside(core: Core, reason: string, fast: ReadonlySet<MemberKey>, mayBeLoad = false): void {
+function transferToFaster(core: Core, reason: string, fast: ReadonlySet<MemberKey>, mayBeLoad = false): void {
   const { slowness, transfer, now } = core;
   if (transfer !== null) return;
   const isFast = (key: MemberKey): boolean => fast.has(key);
-  const until = now + scaled(core, COOLDOWN_MS);
+  const until = now + scaleToTimeout(core, COOLDOWN_MS);
   let obstacle: string | null;
   if (mayBeLoad) obstacle = 'it has been slow since it took over, so the group is probably overloaded';
   else if (now < slowness.cooldownUntil) obstacle = 'it has started a transfer recently';
@@ -200,7 +204,7 @@ function stepAside(core: Core, reason: string, fast: ReadonlySet<MemberKey>, may
     successor === undefined
       ? `staying leader although its ${reason}; ${obstacle}`
       : `chose ${memberId(successor)} as the next leader because this node's ${reason}`;
-  if (successor !== undefined || slownessOf(core) === null) note(core, 'warn', text);
+  if (successor !== undefined || describeSlowness(core) === null) emitLogLine(core, 'warn', text);
   if (successor !== undefined) slowness.cooldownUntil = until;
   slowness.finding = { text, until };
 }

@@ -1,7 +1,7 @@
 import { keyOf, type MemberKey } from '@smalti/core';
-import { isNamed } from '../membership/membership.ts';
+import { matchesKeyOrId } from '../membership/membership.ts';
 import { endLease } from '../reads/lease.ts';
-import { type Core, isSelfVoter, note, send } from '../state/core.ts';
+import { type Core, emitLogLine, isSelfVoter, send } from '../state/core.ts';
 
 /*
  * Leadership transfer (Thesis §3.10). The leader stops accepting proposals, waits until the successor has the leader's whole log, and
@@ -21,7 +21,7 @@ export function isHealthy(core: Core, key: MemberKey): boolean {
 }
 
 /** A stalled voter may succeed only a stalled leader, which may have to become a follower in order to repair its state. */
-function maySucceed(core: Core, successor: MemberKey, leader: MemberKey): boolean {
+function canBeSuccessor(core: Core, successor: MemberKey, leader: MemberKey): boolean {
   return !core.stalled.has(successor) || core.stalled.has(leader);
 }
 
@@ -36,7 +36,7 @@ export function successors(core: Core, may: (key: MemberKey) => boolean): Member
         key !== core.options.self &&
         mode === 'replicate' &&
         isResponsive(core, key) &&
-        maySucceed(core, key, core.options.self) &&
+        canBeSuccessor(core, key, core.options.self) &&
         may(key)
       );
     })
@@ -58,7 +58,8 @@ export function beginTransfer(
 ): string | null {
   if (core.role !== 'leader') return 'this node is not the leader';
   const { voters } = core.log.configuration;
-  const named = node === null ? undefined : voters.find((member) => isNamed(keyOf(member), member.id, node));
+  const named =
+    node === null ? undefined : voters.find((member) => matchesKeyOrId(keyOf(member), member.id, node));
   if (node !== null && named === undefined) return `${node} is not a voter`;
   const to = named === undefined ? null : keyOf(named);
   if (to === core.options.self) return 'this node is already the leader';
@@ -73,13 +74,13 @@ export function beginTransfer(
       : `${to} is unreachable or too far behind`;
   }
   core.transfer = { to: best, until: core.now + core.options.electionMinMs, isTimeoutNowSent: false };
-  note(core, 'info', `transferring leadership to ${best}`);
-  pursueTransfer(core);
+  emitLogLine(core, 'info', `transferring leadership to ${best}`);
+  advanceTransfer(core);
   return null;
 }
 
 /** Asks the successor to campaign once it has the whole log. */
-export function pursueTransfer(core: Core): void {
+export function advanceTransfer(core: Core): void {
   const { transfer } = core;
   if (transfer === null || transfer.isTimeoutNowSent) return;
   const progress = core.peers.get(transfer.to);
@@ -94,7 +95,7 @@ export function pursueTransfer(core: Core): void {
 export function expireTransfer(core: Core): void {
   const { transfer } = core;
   if (transfer === null || core.now < transfer.until) return;
-  note(core, 'warn', `the leadership transfer to ${transfer.to} timed out`);
+  emitLogLine(core, 'warn', `the leadership transfer to ${transfer.to} timed out`);
   core.transfer = null;
 }
 
@@ -104,8 +105,8 @@ export function mayTakeOver(core: Core, from: MemberKey): boolean {
     core.role === 'follower' &&
     core.leader === from &&
     core.session === null &&
-    !core.unfit &&
-    maySucceed(core, core.options.self, from) &&
+    !core.declinesLeadership &&
+    canBeSuccessor(core, core.options.self, from) &&
     !core.disk.full &&
     isSelfVoter(core)
   );

@@ -5,12 +5,12 @@ import { FrameQueue } from './frame-queue.ts';
 const OVERHEAD_BYTES = 256;
 /**
  * The newest entries stay objects, and are not packed into slabs, even if committed, up to this share of the window and at most
- * `MAX_FRESH_BYTES`.
+ * `MAX_UNPACKED_BYTES`.
  */
-const FRESH_SHARE = 1 / 128;
-const MAX_FRESH_BYTES = 256 * 1024;
+const UNPACKED_SHARE = 1 / 128;
+const MAX_UNPACKED_BYTES = 256 * 1024;
 /** Packing starts when the unpacked entries take this multiple of their limit. */
-const PACK_AT = 1.25;
+const PACK_THRESHOLD_FACTOR = 1.25;
 const MIN_SLAB_BYTES = 64;
 
 /** Returns an entry's size in memory, in bytes. */
@@ -26,28 +26,28 @@ export function entryMemoryBytes(entry: Entry): number {
  */
 export class EntryWindow {
   readonly #limit: number;
-  readonly #freshLimit: number;
+  readonly #unpackedLimit: number;
   readonly #packed: FrameQueue;
   /** The unpacked entries, which follow the packed ones. */
-  readonly #fresh: Entry[] = [];
+  readonly #unpackedEntries: Entry[] = [];
   #bytes = 0;
-  #freshBytes = 0;
+  #unpackedBytes = 0;
 
   constructor(limit: number) {
     this.#limit = limit;
-    this.#freshLimit = Math.min(Math.floor(limit * FRESH_SHARE), MAX_FRESH_BYTES);
-    this.#packed = new FrameQueue(Math.max(this.#freshLimit, MIN_SLAB_BYTES));
+    this.#unpackedLimit = Math.min(Math.floor(limit * UNPACKED_SHARE), MAX_UNPACKED_BYTES);
+    this.#packed = new FrameQueue(Math.max(this.#unpackedLimit, MIN_SLAB_BYTES));
   }
 
   get length(): number {
-    return this.#packed.length + this.#fresh.length;
+    return this.#packed.length + this.#unpackedEntries.length;
   }
 
   /** Adds entries that follow the last one. */
   append(entries: readonly Entry[]): void {
     for (const entry of entries) {
-      this.#fresh.push(entry);
-      this.#freshBytes += entryMemoryBytes(entry);
+      this.#unpackedEntries.push(entry);
+      this.#unpackedBytes += entryMemoryBytes(entry);
       this.#bytes += entryMemoryBytes(entry);
     }
     if (this.#bytes > this.#limit) this.#trim();
@@ -58,41 +58,43 @@ export class EntryWindow {
    * moves all the others.
    */
   pack(commit: Index): void {
-    if (this.#freshBytes < this.#freshLimit * PACK_AT) return;
+    if (this.#unpackedBytes < this.#unpackedLimit * PACK_THRESHOLD_FACTOR) return;
     let count = 0;
-    for (const entry of this.#fresh) {
-      if (entry.index > commit || this.#freshBytes - entryMemoryBytes(entry) <= this.#freshLimit) break;
+    for (const entry of this.#unpackedEntries) {
+      if (entry.index > commit || this.#unpackedBytes - entryMemoryBytes(entry) <= this.#unpackedLimit) break;
       this.#packed.push(entry.frame);
-      this.#freshBytes -= entryMemoryBytes(entry);
+      this.#unpackedBytes -= entryMemoryBytes(entry);
       count += 1;
     }
-    if (count > 0) this.#fresh.splice(0, count);
+    if (count > 0) this.#unpackedEntries.splice(0, count);
   }
 
   at(position: number): Entry | undefined {
     if (position < 0) return undefined;
     const packed = this.#packed.length;
-    return position < packed ? this.#unpacked(position, position + 1)[0] : this.#fresh[position - packed];
+    return position < packed
+      ? this.#unpack(position, position + 1)[0]
+      : this.#unpackedEntries[position - packed];
   }
 
   /** Returns the entries from position `from` up to but excluding `to`, limited to `maxBytes` of frames but at least one. */
   slice(from: number, to: number, maxBytes: number): Entry[] {
-    const most = Math.min(to, this.length);
+    const max = Math.min(to, this.length);
     let end = from;
-    for (let bytes = 0; end < most; end++) {
+    for (let bytes = 0; end < max; end++) {
       bytes += this.#frameBytesAt(end);
       if (bytes > maxBytes && end > from) break;
     }
     const packed = this.#packed.length;
-    if (from >= packed) return this.#fresh.slice(from - packed, end - packed);
-    if (end <= packed) return this.#unpacked(from, end);
-    return this.#unpacked(from, packed).concat(this.#fresh.slice(0, end - packed));
+    if (from >= packed) return this.#unpackedEntries.slice(from - packed, end - packed);
+    if (end <= packed) return this.#unpack(from, end);
+    return this.#unpack(from, packed).concat(this.#unpackedEntries.slice(0, end - packed));
   }
 
   /** Keeps only the first `count` entries. */
   truncate(count: number): void {
     invariant(count >= this.#packed.length, 'committed entries are not truncated');
-    this.#forgetFresh(count - this.#packed.length, this.#fresh.length);
+    this.#dropUnpacked(count - this.#packed.length, this.#unpackedEntries.length);
   }
 
   /** Removes up to `count` entries from the front, and frees their memory. */
@@ -115,12 +117,12 @@ export class EntryWindow {
     const packed = Math.min(count, this.#packed.length);
     for (let i = 0; i < packed; i++) this.#bytes -= this.#packed.bytesAt(i) + OVERHEAD_BYTES;
     this.#packed.drop(packed);
-    this.#forgetFresh(0, count - packed);
+    this.#dropUnpacked(0, count - packed);
   }
 
-  #forgetFresh(from: number, count: number): void {
-    for (const entry of this.#fresh.splice(from, count)) {
-      this.#freshBytes -= entryMemoryBytes(entry);
+  #dropUnpacked(from: number, count: number): void {
+    for (const entry of this.#unpackedEntries.splice(from, count)) {
+      this.#unpackedBytes -= entryMemoryBytes(entry);
       this.#bytes -= entryMemoryBytes(entry);
     }
   }
@@ -128,10 +130,10 @@ export class EntryWindow {
   #frameBytesAt(position: number): number {
     const packed = this.#packed.length;
     if (position < packed) return this.#packed.bytesAt(position);
-    return (this.#fresh[position - packed] as Entry).frame.length;
+    return (this.#unpackedEntries[position - packed] as Entry).frame.length;
   }
 
-  #unpacked(from: number, to: number): Entry[] {
+  #unpack(from: number, to: number): Entry[] {
     return readFrames(this.#packed.copy(from, to));
   }
 }

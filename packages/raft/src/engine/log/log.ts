@@ -26,7 +26,7 @@ export interface ConfigurationAt {
 }
 
 /** Returns the configuration in an entry, or null if it has none. */
-export function configurationOf(entry: Entry): Configuration | null {
+export function decodeEntryConfiguration(entry: Entry): Configuration | null {
   if (entry.kind === EntryKind.genesis) return decodeGenesis(payloadOf(entry)).configuration;
   if (entry.kind === EntryKind.configuration) return decodeConfiguration(payloadOf(entry));
   return null;
@@ -43,7 +43,7 @@ export class EngineLog {
   constructor(shape: LogExtent<ConfigurationAt>, windowLimit: number) {
     this.#window = new EntryWindow(windowLimit);
     this.#index = new LogIndex<ConfigurationAt>((entry) => {
-      const configuration = configurationOf(entry);
+      const configuration = decodeEntryConfiguration(entry);
       return configuration === null ? null : { index: entry.index, configuration };
     }).take(shape);
     invariant(shape.configurations.length > 0, 'a log has a configuration');
@@ -80,7 +80,9 @@ export class EngineLog {
   }
 
   /** Returns the newest configuration at or before `commit`, and all later ones. */
-  since(commit: Index): readonly { readonly index: Index; readonly configuration: Configuration }[] {
+  configurationsSince(
+    commit: Index,
+  ): readonly { readonly index: Index; readonly configuration: Configuration }[] {
     const first = Math.max(
       0,
       this.#index.configurations.findLastIndex((at) => at.index <= commit),
@@ -92,7 +94,7 @@ export class EngineLog {
    * Returns true if a committed configuration includes the member. Entry 1 and the configuration at the base always count as committed.
    * Older configurations are lost with compaction, which is safe because a removed member receives no further entries.
    */
-  everNamed(key: MemberKey, commit: Index): boolean {
+  wasEverMember(key: MemberKey, commit: Index): boolean {
     const names = (configuration: Configuration): boolean =>
       membersOf(configuration).some((member) => keyOf(member) === key);
     return this.#index.configurations.some(
@@ -100,8 +102,8 @@ export class EngineLog {
     );
   }
 
-  /** Returns the ids of all members for which {@link everNamed} is true, possibly with duplicates. */
-  everNamedIds(commit: Index): PeerId[] {
+  /** Returns the ids of all members for which {@link wasEverMember} is true, possibly with duplicates. */
+  allTimeMemberIds(commit: Index): PeerId[] {
     return this.#index.configurations
       .filter(({ index }) => index <= Math.max(commit, this.base.index, 1))
       .flatMap(({ configuration }) => membersOf(configuration).map(({ id }) => id));
@@ -113,7 +115,7 @@ export class EngineLog {
   }
 
   /** Returns the last entry at or before `from` whose term is at most `term`. That is the last entry at which two logs may still match. */
-  lastAtMost(from: Index, term: Term): Cursor {
+  lastWithTermAtMost(from: Index, term: Term): Cursor {
     let index = Math.min(from, this.last.index) as Index;
     while (index > this.base.index) {
       const here = this.termAt(index);
@@ -124,14 +126,14 @@ export class EngineLog {
     return this.base;
   }
 
-  /** Returns the first index of each term from `from` on, up to `most` rows. `through` is the last index covered if rows were left out. */
-  termRows(from: Index, most: number): { readonly rows: TermStart[]; readonly through: Index | null } {
+  /** Returns the first index of each term from `from` on, up to `max` rows. `through` is the last index covered if rows were left out. */
+  termRows(from: Index, max: number): { readonly rows: TermStart[]; readonly through: Index | null } {
     const rows: TermStart[] = [];
     const term = this.termAt(from);
     if (term !== undefined) rows.push({ first: from, term });
     for (const start of this.#index.terms) {
       if (start.first <= from) continue;
-      if (rows.length === most) return { rows, through: (start.first - 1) as Index };
+      if (rows.length === max) return { rows, through: (start.first - 1) as Index };
       rows.push(start);
     }
     return { rows, through: null };

@@ -40,13 +40,13 @@ export class TermTable {
   }
 
   /** Returns the last index of a row. */
-  endOf(row: number): number {
+  lastIndexOfRow(row: number): number {
     const next = this.rows[row + 1];
     return next === undefined ? this.through : next.first - 1;
   }
 
   /** Returns this table cut off at `through`. If that index is committed, the result is valid under any leader. */
-  upTo(through: Index): TermTable {
+  truncatedTo(through: Index): TermTable {
     if (through >= this.through) return this;
     return new TermTable(
       this.since,
@@ -56,8 +56,8 @@ export class TermTable {
   }
 
   /** Returns this table, extended at both ends with an older one where the two adjoin. */
-  over(older: TermTable): TermTable {
-    const { since, rows } = this.#begunBy(older);
+  mergedWith(older: TermTable): TermTable {
+    const { since, rows } = this.#prefixedWith(older);
     if (older.through <= this.through || older.since.index > this.through) {
       return new TermTable(since, rows, this.through);
     }
@@ -68,7 +68,7 @@ export class TermTable {
     return new TermTable(since, [...rows, ...begin, ...more], older.through);
   }
 
-  #begunBy(older: TermTable): Pick<TermTable, 'since' | 'rows'> {
+  #prefixedWith(older: TermTable): Pick<TermTable, 'since' | 'rows'> {
     const { since, rows } = this;
     if (older.since.index >= since.index || older.termAt(since.index) !== since.term) return this;
     const before = older.rows.filter((row) => row.first <= since.index);
@@ -78,7 +78,7 @@ export class TermTable {
   }
 
   /** Returns why this table is invalid for a leader of `term`, or null. */
-  fault(term: Term): string | null {
+  findDefect(term: Term): string | null {
     let before = { first: this.since.index, term: this.since.term };
     for (const [i, row] of this.rows.entries()) {
       if (i === 0 ? row.first !== before.first + 1 : row.first <= before.first) {

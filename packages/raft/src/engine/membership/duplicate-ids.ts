@@ -10,14 +10,14 @@ import type { ChangeRefusal, ConfigurationChange } from './membership.ts';
  */
 
 /** Returns the members with this id that have recently answered this leader. */
-function running(core: Core, id: string): Member[] {
+function responsiveMembersWithId(core: Core, id: string): Member[] {
   const members = membersOf(core.log.configuration);
   return members.filter((member) => member.id === id && isResponsive(core, keyOf(member)));
 }
 
 /** Refuses a joining node whose id belongs to a running member. Returns null otherwise. */
 export function refuseDuplicateId(core: Core, member: Member): ChangeRefusal | null {
-  const others = running(core, member.id);
+  const others = responsiveMembersWithId(core, member.id);
   const isNamed = membersOf(core.log.configuration).some((each) => keyOf(each) === keyOf(member));
   const [other] = others;
   if (isNamed || other === undefined) return null;
@@ -30,7 +30,7 @@ export function refuseDuplicateId(core: Core, member: Member): ChangeRefusal | n
 /** Refuses a removal whose id matches two running members. Returns null otherwise. */
 export function refuseAmbiguousId(core: Core, changes: readonly ConfigurationChange[]): ChangeRefusal | null {
   for (const change of changes) {
-    const named = change.type === 'remove' ? running(core, change.node) : [];
+    const named = change.type === 'remove' ? responsiveMembersWithId(core, change.node) : [];
     if (named.length < 2) continue;
     const each = named.map((member) => {
       const role = isVoter(core.log.configuration, keyOf(member)) ? 'voter' : 'learner';

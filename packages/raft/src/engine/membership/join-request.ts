@@ -10,16 +10,16 @@ import type { ChangeRefusal } from './membership.ts';
  */
 
 /** Returns why a node's request to be added is refused, or null. The request is based on the configuration at index `asOf`. */
-export function outdated(log: EngineLog, member: Member, asOf: Index): ChangeRefusal | null {
+export function refuseOutdatedJoin(log: EngineLog, member: Member, asOf: Index): ChangeRefusal | null {
   const { id } = member;
   const key = keyOf(member);
   const at = log.configurationIndex;
   const now = keysOf(log.configuration, id);
   if (now.includes(key)) return null;
-  if (log.everNamed(key, at)) {
+  if (log.wasEverMember(key, at)) {
     return { reason: 'removed', text: `${id} was removed, and can rejoin only with an empty directory`, at };
   }
-  const since = log.since(asOf);
+  const since = log.configurationsSince(asOf);
   const first = since[0]?.index ?? at;
   // History before the log's first configuration is unknown, unless that configuration is entry 1.
   const isKnown = first <= Math.max(asOf, 1);

@@ -92,7 +92,7 @@ export type ChangeRefusalReason =
  * Returns the configuration that results from the changes, or a refusal. The function is pure, and `outgoing` is empty in its result. Every
  * list is sorted by key, so equal memberships give equal configurations.
  */
-export function targetOf(
+export function computeTargetConfiguration(
   from: Configuration,
   changes: readonly ConfigurationChange[],
 ): Configuration | ChangeRefusal {
@@ -111,7 +111,7 @@ export function targetOf(
   if (voters.size + learners.size > MAX_MEMBERS) {
     return { reason: 'too-many', text: `a group has at most ${MAX_MEMBERS} members` };
   }
-  const members = { voters: inOrder(voters), outgoing: [], learners: inOrder(learners) };
+  const members = { voters: sortMembers(voters), outgoing: [], learners: sortMembers(learners) };
   if (extension === undefined) return members;
   const ephemeral = [...new Set(extension.ephemeral)].filter((key) => voters.has(key) || learners.has(key));
   return { ...members, extension: { ...extension, ephemeral: ephemeral.sort() } };
@@ -129,11 +129,11 @@ function apply(voters: Members, learners: Members, change: MemberChange): Change
   const { node } = change;
   if (change.type === 'remove') {
     // Removing a node that is not a member succeeds.
-    for (const list of [voters, learners]) for (const key of keysOf(list, node)) list.delete(key);
+    for (const list of [voters, learners]) for (const key of matchingKeys(list, node)) list.delete(key);
     return null;
   }
-  const [voter] = keysOf(voters, node);
-  const [learner] = keysOf(learners, node);
+  const [voter] = matchingKeys(voters, node);
+  const [learner] = matchingKeys(learners, node);
   if (voter === undefined && learner === undefined) {
     return { reason: 'not-a-member', text: `${node} is not a member` };
   }
@@ -157,12 +157,12 @@ function apply(voters: Members, learners: Members, change: MemberChange): Change
 }
 
 /** Returns the keys in the list that `node` refers to. */
-function keysOf(list: Members, node: string): MemberKey[] {
-  return [...list].filter(([key, member]) => isNamed(key, member.id, node)).map(([key]) => key);
+function matchingKeys(list: Members, node: string): MemberKey[] {
+  return [...list].filter(([key, member]) => matchesKeyOrId(key, member.id, node)).map(([key]) => key);
 }
 
 /** Returns true if `node` is this key or this id. */
-export function isNamed(key: MemberKey, id: PeerId, node: string): boolean {
+export function matchesKeyOrId(key: MemberKey, id: PeerId, node: string): boolean {
   return key === node || id === node;
 }
 
@@ -172,7 +172,7 @@ function replace(list: Members, member: Member): void {
   list.set(keyOf(member), member);
 }
 
-function inOrder(members: Members): Member[] {
+function sortMembers(members: Members): Member[] {
   return [...members].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, member]) => member);
 }
 

@@ -13,18 +13,18 @@ import { beginTransfer, isHealthy, isResponsive } from '../elections/transfer.ts
 import type { Removed } from '../messages.ts';
 import { nextStamp, stageEntries } from '../persistence.ts';
 import { broadcastAppends, broadcastCommit, newPeer, trackedPeers } from '../replication/replication.ts';
-import { type Core, isRemoved, isSelfVoter, note, outweighs, send } from '../state/core.ts';
+import { type Core, emitLogLine, isRemoved, isSelfVoter, removalOverridesLog, send } from '../state/core.ts';
 import { hasQuorum, isObserver, isVoter } from '../state/quorum.ts';
 import { refuseAmbiguousId, refuseDuplicateId } from './duplicate-ids.ts';
-import { outdated } from './join-request.ts';
+import { refuseOutdatedJoin } from './join-request.ts';
 import {
   type ChangeRefusal,
   type ConfigurationChange,
+  computeTargetConfiguration,
   enterJoint,
   isJoint,
   leaveJoint,
   sameMembership,
-  targetOf,
 } from './membership.ts';
 
 /*
@@ -40,7 +40,7 @@ const MAX_LAG = 1_000;
  * Starts a membership change. Returns a refusal or the index of the configuration entry, which is the current configuration's index if
  * nothing changes. `asOf` is set if a node asks for its own addition; see `own-request.ts`.
  */
-export function change(
+export function beginChange(
   core: Core,
   changes: readonly ConfigurationChange[],
   force: boolean,
@@ -54,21 +54,24 @@ export function change(
     return { reason: 'not-ready', text: 'the leader has not committed an entry in its term yet' };
   }
   const { configuration, configurationIndex } = core.log;
-  const target = targetOf(isJoint(configuration) ? leaveJoint(configuration) : configuration, changes);
+  const target = computeTargetConfiguration(
+    isJoint(configuration) ? leaveJoint(configuration) : configuration,
+    changes,
+  );
   if ('reason' in target) return target;
   const nothing = !isJoint(configuration) && sameMembership(configuration, target);
   if (nothing && configurationIndex <= core.commit) return configurationIndex;
   if (isJoint(configuration) || configurationIndex > core.commit) {
     return { reason: 'pending', text: 'another membership change is in progress' };
   }
-  const late = asOf === undefined ? null : lateFor(core, changes, asOf);
+  const late = asOf === undefined ? null : refuseStaleJoin(core, changes, asOf);
   if (late !== null) return late;
-  const unfit = unfitFor(configuration, target);
+  const unfit = refuseInvalidChange(configuration, target);
   if (unfit !== null) return unfit;
   const refusal = force
     ? null
     : (refuseAmbiguousId(core, changes) ??
-      risk(core, configuration, target) ??
+      refuseRiskyChange(core, configuration, target) ??
       transferIfDemoted(core, target));
   if (refusal !== null) return refusal;
   appendConfiguration(core, enterJoint(configuration, target));
@@ -76,17 +79,22 @@ export function change(
 }
 
 /** Refuses a node's request to be added if the request is outdated, or if a running member has the same id. */
-function lateFor(core: Core, changes: readonly ConfigurationChange[], asOf: Index): ChangeRefusal | null {
+function refuseStaleJoin(
+  core: Core,
+  changes: readonly ConfigurationChange[],
+  asOf: Index,
+): ChangeRefusal | null {
   for (const wanted of changes) {
     if (wanted.type !== 'add') continue;
-    const refusal = outdated(core.log, wanted.member, asOf) ?? refuseDuplicateId(core, wanted.member);
+    const refusal =
+      refuseOutdatedJoin(core.log, wanted.member, asOf) ?? refuseDuplicateId(core, wanted.member);
     if (refusal !== null) return refusal;
   }
   return null;
 }
 
 /** Refuses changes that are invalid even with `force`. */
-function unfitFor(from: Configuration, target: Configuration): ChangeRefusal | null {
+function refuseInvalidChange(from: Configuration, target: Configuration): ChangeRefusal | null {
   const known = new Set(membersOf(from).map(keyOf));
   const stranger = target.voters.find((member) => !known.has(keyOf(member)));
   if (stranger !== undefined) {
@@ -103,7 +111,7 @@ function unfitFor(from: Configuration, target: Configuration): ChangeRefusal | n
 }
 
 /** Refuses changes that would stall the group immediately. */
-function risk(core: Core, from: Configuration, target: Configuration): ChangeRefusal | null {
+function refuseRiskyChange(core: Core, from: Configuration, target: Configuration): ChangeRefusal | null {
   for (const member of target.voters) {
     const key = keyOf(member);
     if (isVoter(from, key) || key === core.options.self) continue;
@@ -158,24 +166,24 @@ function appendConfiguration(core: Core, configuration: Configuration): void {
   const stamp = nextStamp(core);
   const first = (core.log.last.index + 1) as Index;
   stageEntries(core, core.options.framer.seal([draft], first, core.term, stamp));
-  adoptPeers(core);
+  trackNewMembers(core);
   broadcastAppends(core);
 }
 
 /** Starts replicating to every member of the new configuration. Removed members are dropped once that configuration is committed. */
-function adoptPeers(core: Core): void {
+function trackNewMembers(core: Core): void {
   for (const key of trackedPeers(core)) if (!core.peers.has(key)) newPeer(core, key);
-  for (const [key, progress] of core.peers) progress.paced = isObserver(core.log.configuration, key);
+  for (const [key, progress] of core.peers) progress.isObserver = isObserver(core.log.configuration, key);
 }
 
 /** Acts on the commit of the newest configuration, once per configuration. Called at the end of each step. */
-export function settleConfiguration(core: Core): void {
+export function handleConfigurationCommit(core: Core): void {
   const { configuration, configurationIndex } = core.log;
-  if (core.role !== 'leader' || core.settled === configurationIndex) return;
+  if (core.role !== 'leader' || core.handledConfigurationIndex === configurationIndex) return;
   if (configurationIndex > core.commit || core.commit < core.termStart) return;
   // A successor needs the whole log, so the log must not grow until the transfer has ended.
   if (isJoint(configuration) && core.transfer !== null) return;
-  core.settled = configurationIndex;
+  core.handledConfigurationIndex = configurationIndex;
   if (isJoint(configuration)) {
     appendConfiguration(core, leaveJoint(configuration));
     return;
@@ -194,7 +202,7 @@ export function settleConfiguration(core: Core): void {
 
 /** Sends a removal notice to connected non-members, which may have missed their removal. Called periodically. */
 export function notifyRemoved(core: Core): void {
-  if (core.settled !== core.log.configurationIndex) return;
+  if (core.handledConfigurationIndex !== core.log.configurationIndex) return;
   for (const key of core.bonded.keys()) if (!core.peers.has(key)) sendRemoval(core, key);
 }
 
@@ -204,10 +212,10 @@ function sendRemoval(core: Core, to: MemberKey): void {
 
 /** Handles a removal notice. Only a former member accepts the notice; a node that was never a member keeps waiting to be added. */
 export function handleRemoved(core: Core, { term, at }: Removed): void {
-  if (!outweighs({ at, term }, core.log) || !core.log.everNamed(core.options.self, at)) return;
+  if (!removalOverridesLog({ at, term }, core.log) || !core.log.wasEverMember(core.options.self, at)) return;
   const known = isRemoved(core);
   core.removed = { at: Math.max(at, core.removed?.at ?? 0) as Index, term };
   if (known) return;
-  note(core, 'info', `this node was removed from the group by entry ${at}`);
+  emitLogLine(core, 'info', `this node was removed from the group by entry ${at}`);
   core.effects.push({ type: 'removed', at });
 }

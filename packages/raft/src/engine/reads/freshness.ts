@@ -27,14 +27,14 @@ const MAX_KEPT_ROUNDS = 64;
  * Round numbers restart in each term. Within a term the history must be kept: a follower that reconnects could otherwise mistake its
  * second reply to a round for its first, and underestimate its staleness.
  */
-function roundsOf(core: Core): Freshness {
+function roundsInCurrentTerm(core: Core): Freshness {
   if (core.freshness.term !== core.term) {
     core.freshness = { ...newFreshness(), newest: core.freshness.newest, term: core.term };
   }
   return core.freshness;
 }
 
-export function noteFresh(core: Core, at: number, index: Index): void {
+export function recordStalenessBound(core: Core, at: number, index: Index): void {
   const { newest } = core.freshness;
   if (newest === null || at > newest.at) core.freshness.newest = { at, index };
 }
@@ -43,12 +43,12 @@ export function noteFresh(core: Core, at: number, index: Index): void {
 export function beginRound(core: Core): void {
   for (const progress of core.peers.values()) progress.roundBefore = progress.round;
   if (core.commit < core.termStart) return;
-  keep(roundsOf(core).begun, { round: core.round, at: core.now, index: core.commit });
+  appendBounded(roundsInCurrentTerm(core).begun, { round: core.round, at: core.now, index: core.commit });
 }
 
 /** Confirms the heartbeat rounds that a quorum has answered. Called after a follower's reply. */
 export function confirmRounds(core: Core): void {
-  const freshness = roundsOf(core);
+  const freshness = roundsInCurrentTerm(core);
   const oldest = freshness.begun[0];
   if (oldest === undefined) return;
   const { self } = core.options;
@@ -63,35 +63,36 @@ export function confirmRounds(core: Core): void {
   ) {
     freshness.begun.shift();
     freshness.confirmed = next.round;
-    noteFresh(core, next.at, next.index);
+    recordStalenessBound(core, next.at, next.index);
     renewLease(core, next.at);
   }
 }
 
 /** Returns the freshness fields of a heartbeat. */
 export function freshnessFor(core: Core, progress: Progress): Pick<Heartbeat, 'heard' | 'confirmed'> {
-  return { heard: progress.roundBefore, confirmed: roundsOf(core).confirmed };
+  return { heard: progress.roundBefore, confirmed: roundsInCurrentTerm(core).confirmed };
 }
 
 /** Records a heartbeat that this follower is about to answer. */
 export function recordRound(core: Core, message: Heartbeat): void {
-  const freshness = roundsOf(core);
+  const freshness = roundsInCurrentTerm(core);
   const { answered, since } = freshness;
   if (message.round > (since.at(-1)?.round ?? 0)) {
     const answer = answered.findLast(({ round }) => round === message.heard);
-    if (answer !== undefined) keep(since, { round: message.round, at: answer.at });
+    if (answer !== undefined) appendBounded(since, { round: message.round, at: answer.at });
   }
   const known = since.findLast(({ round }) => round <= message.confirmed);
   if (known !== undefined) {
     freshness.since = since.filter(({ round }) => round > message.confirmed);
     // The leader's current commit index is at least what it was when the confirmed heartbeat round began.
-    noteFresh(core, known.at, message.leaderCommit);
+    recordStalenessBound(core, known.at, message.leaderCommit);
   }
   // Record only the first reply to a heartbeat round, because that may be the reply that the leader has counted.
-  if (message.round > (answered.at(-1)?.round ?? 0)) keep(answered, { round: message.round, at: core.now });
+  if (message.round > (answered.at(-1)?.round ?? 0))
+    appendBounded(answered, { round: message.round, at: core.now });
 }
 
-function keep<T>(list: T[], item: T): void {
+function appendBounded<T>(list: T[], item: T): void {
   list.push(item);
   if (list.length > MAX_KEPT_ROUNDS) list.shift();
 }

@@ -2,7 +2,7 @@ import type { Index, MemberKey } from '@smalti/core';
 import type { ReadIndex, ReadIndexReply } from '../messages.ts';
 import { type Core, send, type WaitingRead } from '../state/core.ts';
 import { hasQuorum } from '../state/quorum.ts';
-import { noteFresh } from './freshness.ts';
+import { recordStalenessBound } from './freshness.ts';
 import { holdsLease } from './lease.ts';
 
 /*
@@ -37,7 +37,7 @@ export function handleReadIndexReply(core: Core, from: MemberKey, message: ReadI
   if (from !== core.leader) return;
   core.reads.isSlow = asked === undefined || core.now >= asked + core.options.electionMinMs;
   if (asked === undefined) return;
-  noteFresh(core, asked, message.index);
+  recordStalenessBound(core, asked, message.index);
   // The reply also covers earlier requests, because the answered request may have replaced them in the send queue.
   for (const id of core.reads.remote.keys()) {
     core.reads.remote.delete(id);
@@ -81,7 +81,7 @@ export function confirmReads(core: Core): void {
     key === self || (core.peers.get(key)?.round ?? 0) >= asked.round;
   if (!hasQuorum(core.log.configuration, answered)) return;
   core.reads.asked = null;
-  noteFresh(core, asked.at, asked.index);
+  recordStalenessBound(core, asked.at, asked.index);
   for (const read of asked.reads) answer(core, read.from, read.id, asked.index, asked.stamp);
 }
 

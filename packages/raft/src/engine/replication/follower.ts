@@ -5,12 +5,12 @@ import type { TermTable } from '../log/term-table.ts';
 import type { Append, CatchUp, Heartbeat } from '../messages.ts';
 import { assertMajorityKeptData, stageEntries, stageTruncation } from '../persistence.ts';
 import { recordRound } from '../reads/freshness.ts';
-import { type Core, note, resetElectionTimer, send } from '../state/core.ts';
-import { appendInSession, tableOf, takeCatchUp } from '../sync-session/session.ts';
+import { type Core, emitLogLine, resetElectionTimer, send } from '../state/core.ts';
+import { acceptCatchUp, appendInSession, createTermTable } from '../sync-session/session.ts';
 import { raiseCeiling } from '../sync-session/session-state.ts';
 import { recordLeaderTime } from '../time/group-time.ts';
 import { followCommit } from './commit.ts';
-import { agreesToRest } from './quiescence.ts';
+import { agreesToQuiesce } from './quiescence.ts';
 
 /** Accepts the sender of an append, a catch-up request or a heartbeat as the leader of our term. */
 function acceptLeader(core: Core, from: MemberKey, term: Term, logEnd: Index): void {
@@ -28,13 +28,13 @@ function acceptLeader(core: Core, from: MemberKey, term: Term, logEnd: Index): v
 /** Raft §5.3. The log is truncated only from an index at which the leader's entry has another term. */
 export function handleAppend(core: Core, from: MemberKey, message: Append): void {
   if (!isChained(message)) {
-    note(core, 'warn', `rejected non-consecutive entries from ${from} after ${message.prev.index}`);
+    emitLogLine(core, 'warn', `rejected non-consecutive entries from ${from} after ${message.prev.index}`);
     return;
   }
   acceptLeader(core, from, message.term, message.logEnd);
-  const join = joinsAt(core, message.prev);
+  const join = findConflictHint(core, message.prev);
   if (appendInSession(core, from, message, join === null)) return;
-  if (join === null) takeAppend(core, message);
+  if (join === null) acceptAppend(core, message);
   else refuse(core, from, message.prev.index, join);
 }
 
@@ -49,13 +49,13 @@ function refuse(core: Core, to: MemberKey, prev: Index, hint: Cursor): void {
 }
 
 /** Accepts an append whose `prev` entry is in our log. */
-function takeAppend(core: Core, message: Pick<Append, 'prev' | 'entries' | 'commit'>): void {
-  takeEntries(core, message);
+function acceptAppend(core: Core, message: Pick<Append, 'prev' | 'entries' | 'commit'>): void {
+  appendNewEntries(core, message);
   const end = (message.prev.index + message.entries.length) as Index;
   if (end > core.verified) core.verified = end;
   core.ackOwed = true;
   if (message.commit > core.matchedCommit) core.matchedCommit = message.commit;
-  if (message.commit > core.announced) core.announced = message.commit;
+  if (message.commit > core.leaderCommit) core.leaderCommit = message.commit;
   followCommit(core);
 }
 
@@ -70,7 +70,7 @@ function isChained(message: Pick<Append, 'prev' | 'entries' | 'term'>): boolean 
 }
 
 /** Returns null if `prev` is in our log. Otherwise returns the last position at which the logs may match, as a hint for the leader. */
-function joinsAt(core: Core, prev: Cursor): Cursor | null {
+function findConflictHint(core: Core, prev: Cursor): Cursor | null {
   if (prev.index < core.log.base.index) return null;
   if (prev.index > core.log.last.index) return core.log.last;
   if (core.log.termAt(prev.index) === prev.term) return null;
@@ -78,10 +78,10 @@ function joinsAt(core: Core, prev: Cursor): Cursor | null {
     prev.index > core.commit,
     `the leader, ${core.leader}, contradicts committed entry ${prev.index}`,
   );
-  return core.log.lastAtMost((prev.index - 1) as Index, prev.term);
+  return core.log.lastWithTermAtMost((prev.index - 1) as Index, prev.term);
 }
 
-function takeEntries(core: Core, message: Pick<Append, 'entries'>): void {
+function appendNewEntries(core: Core, message: Pick<Append, 'entries'>): void {
   const { log } = core;
   for (const [i, entry] of message.entries.entries()) {
     if (entry.index <= log.base.index) continue;
@@ -96,44 +96,44 @@ function takeEntries(core: Core, message: Pick<Append, 'entries'>): void {
 
 /** Opens or continues a sync session for committed entries that the leader does not have in memory. */
 export function handleCatchUp(core: Core, from: MemberKey, message: CatchUp): void {
-  const table = tableOf(message);
-  const fault = faultOf(message, table);
+  const table = createTermTable(message);
+  const fault = validateCatchUp(message, table);
   if (fault !== null) {
-    note(core, 'warn', `rejected a catch-up request from ${from}: ${fault}`);
+    emitLogLine(core, 'warn', `rejected a catch-up request from ${from}: ${fault}`);
     return;
   }
   acceptLeader(core, from, message.term, message.logEnd);
-  const join = joinsAt(core, message.since);
-  if (join !== null && !bridges(message)) {
+  const join = findConflictHint(core, message.since);
+  if (join !== null && !checkpointBridgesGap(message)) {
     refuse(core, from, message.since.index, join);
     return;
   }
-  if (message.leaderCommit > core.announced) core.announced = message.leaderCommit;
+  if (message.leaderCommit > core.leaderCommit) core.leaderCommit = message.leaderCommit;
   raiseCeiling(core, message.term, message.leaderCommit);
-  if (takeCatchUp(core, message, table, join === null)) return;
+  if (acceptCatchUp(core, message, table, join === null)) return;
   const { position, entries, leaderCommit } = message;
-  takeAppend(core, { prev: position, entries, commit: leaderCommit });
+  acceptAppend(core, { prev: position, entries, commit: leaderCommit });
 }
 
 /**
  * Returns true if the announced checkpoint lies between the term table's start and the catch-up target, so that installing it can close
  * the gap in the log.
  */
-function bridges({ anchor, since, position }: CatchUp): boolean {
+function checkpointBridgesGap({ anchor, since, position }: CatchUp): boolean {
   return anchor !== null && anchor.at.index >= since.index && anchor.at.index <= position.index;
 }
 
-function faultOf(message: CatchUp, table: TermTable): string | null {
+function validateCatchUp(message: CatchUp, table: TermTable): string | null {
   const { since, position, leaderCommit, entries, term, anchor } = message;
   // A follower that installs the checkpoint at the leader's base may have nothing to fetch after that checkpoint.
-  const least = anchor !== null && sameCursor(anchor.at, since) ? since.index : since.index + 1;
+  const min = anchor !== null && sameCursor(anchor.at, since) ? since.index : since.index + 1;
   if (message.ticket === 0) return 'the catch-up message has no ticket';
-  if (position.index < least || position.index > leaderCommit) {
+  if (position.index < min || position.index > leaderCommit) {
     return `the catch-up range from ${since.index} to ${position.index} is empty or exceeds the commit index ${leaderCommit}`;
   }
   if (!isChained({ prev: position, entries, term }))
     return `the entries of the message are not contiguous with index ${position.index}`;
-  const fault = table.fault(term);
+  const fault = table.findDefect(term);
   if (fault !== null) return fault;
   if (table.termAt(position.index) !== position.term)
     return "the leader's list of terms contradicts the term of the catch-up target";
@@ -150,13 +150,13 @@ function faultOf(message: CatchUp, table: TermTable): string | null {
 export function handleHeartbeat(core: Core, from: MemberKey, message: Heartbeat): void {
   acceptLeader(core, from, message.term, message.logEnd);
   if (message.commit > core.matchedCommit) core.matchedCommit = message.commit;
-  if (message.leaderCommit > core.announced) core.announced = message.leaderCommit;
+  if (message.leaderCommit > core.leaderCommit) core.leaderCommit = message.leaderCommit;
   raiseCeiling(core, message.term, message.leaderCommit);
   followCommit(core);
   recordRound(core, message);
   if (message.time !== undefined) recordLeaderTime(core, message.time);
-  const rest = core.pulsing.has(from) && agreesToRest(core, message);
-  if (rest) core.effects.push({ type: 'rest', under: from });
+  const quiesces = core.keepalivePeers.has(from) && agreesToQuiesce(core, message);
+  if (quiesces) core.effects.push({ type: 'quiesce', under: from });
   send(core, from, {
     type: 'heartbeat-reply',
     term: core.term,
@@ -164,7 +164,7 @@ export function handleHeartbeat(core: Core, from: MemberKey, message: Heartbeat)
     match: Math.min(core.verified, core.disk.durable) as Index,
     received: core.verified,
     session: core.session?.ticket ?? 0,
-    ...(rest ? { rest } : {}),
+    ...(quiesces ? { rest: quiesces } : {}),
   });
 }
 

@@ -13,7 +13,7 @@ const OBSERVER_SENDS_PER_HEARTBEAT = 4;
 
 /** Delays the messages to an observer. Returns false if they must be sent now. */
 export function delaysSend(core: Core, progress: Progress): boolean {
-  if (!progress.paced || progress.mode !== 'replicate' || core.now < progress.eagerUntil) return false;
+  if (!progress.isObserver || progress.mode !== 'replicate' || core.now < progress.eagerUntil) return false;
   const { heartbeatMs } = core.options;
   core.observersAt = Math.min(core.observersAt, core.now + heartbeatMs / OBSERVER_SENDS_PER_HEARTBEAT);
   return true;
@@ -31,7 +31,7 @@ export function makeEager(core: Core, peer: MemberKey): void {
  */
 export function delaysCommit(core: Core, progress: Progress): boolean {
   const { commitDelayMs = 0 } = core.options;
-  if (progress.paced || commitDelayMs === 0) return delaysSend(core, progress);
+  if (progress.isObserver || commitDelayMs === 0) return delaysSend(core, progress);
   if (core.now < progress.eagerUntil) return false;
   core.commitAt = Math.min(core.commitAt, core.now + commitDelayMs);
   return true;

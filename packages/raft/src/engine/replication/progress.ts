@@ -26,17 +26,17 @@ export interface Progress {
     readonly anchored: boolean;
   } | null;
   /** In `probe`: the last index that the probe in flight carries, or its `prev` index if it is empty. */
-  asked: { readonly end: Index } | null;
+  probeIndex: { readonly end: Index } | null;
   /**
    * In `catch-up`: true if committed entries remain to be sent, and the next append waits for a heartbeat reply. The follower only
    * buffers these entries, and encoding them all at once would delay commands.
    */
-  awaitsBeat: boolean;
+  awaitsHeartbeat: boolean;
   /** The last index and the size of each unacknowledged append. */
   inflight: { last: Index; bytes: number }[];
   inflightBytes: number;
   /** True for an observer. No quorum includes it, so its messages may be delayed and batched. */
-  paced: boolean;
+  isObserver: boolean;
   /** Until this time messages are not delayed, because a caller is waiting on the peer. */
   eagerUntil: number;
   bonded: boolean;
@@ -56,18 +56,18 @@ export interface Progress {
    * the time this heartbeat or a later one is answered. This record is kept until then, because on a slow link the next heartbeat leaves
    * before the reply arrives.
    */
-  beat: {
+  pendingHeartbeat: {
     readonly round: number;
     readonly at: number;
     readonly next: Index;
-    readonly asked: Progress['asked'];
+    readonly asked: Progress['probeIndex'];
   } | null;
   /** True if the peer connection's keepalives can replace heartbeats. */
-  pulses: boolean;
+  hasKeepalives: boolean;
   /** True while keepalives replace heartbeats, which requires the peer to be up to date. */
-  resting: boolean;
+  isQuiescent: boolean;
   /** The id (ticket) of a pending disk read of old entries for this peer. */
-  reading: number | null;
+  pendingReadTicket: number | null;
 }
 
 /** Creates the progress of a follower whose log is unknown. */
@@ -78,11 +78,11 @@ export function newProgress(next: Index, now: number): Progress {
     next,
     mode: 'probe',
     catchUp: null,
-    asked: null,
-    awaitsBeat: false,
+    probeIndex: null,
+    awaitsHeartbeat: false,
     inflight: [],
     inflightBytes: 0,
-    paced: false,
+    isObserver: false,
     eagerUntil: Number.NEGATIVE_INFINITY,
     bonded: false,
     departed: false,
@@ -91,10 +91,10 @@ export function newProgress(next: Index, now: number): Progress {
     round: 0,
     roundBefore: 0,
     sentCommit: 0 as Index,
-    beat: null,
-    pulses: false,
-    resting: false,
-    reading: null,
+    pendingHeartbeat: null,
+    hasKeepalives: false,
+    isQuiescent: false,
+    pendingReadTicket: null,
   };
 }
 
@@ -102,21 +102,21 @@ export function newProgress(next: Index, now: number): Progress {
 export function probeFrom(progress: Progress, next: Index): void {
   progress.mode = 'probe';
   progress.catchUp = null;
-  progress.asked = null;
-  progress.awaitsBeat = false;
-  progress.beat = null;
+  progress.probeIndex = null;
+  progress.awaitsHeartbeat = false;
+  progress.pendingHeartbeat = null;
   progress.inflight = [];
   progress.inflightBytes = 0;
   progress.next = next;
-  progress.reading = null;
+  progress.pendingReadTicket = null;
 }
 
 /** Starts pipelining entries from `next`, once the point where the logs match is known. */
 export function streamFrom(progress: Progress, next: Index): void {
   progress.mode = 'replicate';
   progress.catchUp = null;
-  progress.asked = null;
-  progress.beat = null;
+  progress.probeIndex = null;
+  progress.pendingHeartbeat = null;
   progress.next = next;
 }
 
@@ -134,7 +134,7 @@ export function noteInflight(progress: Progress, entries: readonly Entry[]): voi
 }
 
 /** Removes the appends up to `match` from those in flight. */
-export function settleInflight(progress: Progress, match: Index): void {
+export function freeInflight(progress: Progress, match: Index): void {
   let settled = 0;
   for (const append of progress.inflight) {
     if (append.last > match) break;

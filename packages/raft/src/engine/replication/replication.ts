@@ -8,27 +8,20 @@ import {
   memberId,
 } from '@smalti/core';
 import { timeAck, timeHeartbeatReply } from '../elections/slow-leader.ts';
-import { pursueTransfer } from '../elections/transfer.ts';
+import { advanceTransfer } from '../elections/transfer.ts';
 import type { Append, AppendReply, Heartbeat, HeartbeatReply } from '../messages.ts';
 import { beginRound, confirmRounds, freshnessFor } from '../reads/freshness.ts';
 import { confirmReads, forgetReadsOf, forgetRemoteReads, startRound } from '../reads/reads.ts';
-import { type Core, note, send } from '../state/core.ts';
+import { type Core, emitLogLine, send } from '../state/core.ts';
 import { isObserver } from '../state/quorum.ts';
 import { lacksBase, sendCatchUp, settleCatchUp } from '../sync-session/catch-up.ts';
-import { boundClock } from '../time/calendar.ts';
-import { asksClocks, forgetClock, keepTime, noteClock } from '../time/group-time.ts';
+import { recordClockBounds } from '../time/calendar.ts';
+import { advanceTimeReference, forgetClock, isClockRequestDue, noteClock } from '../time/group-time.ts';
 import { quiescenceCheckMs } from '../timing.ts';
 import { advanceCommit } from './commit.ts';
 import { delaysCommit, delaysSend, makeEager } from './observers.ts';
-import {
-  newProgress,
-  noteInflight,
-  type Progress,
-  probeFrom,
-  settleInflight,
-  streamFrom,
-} from './progress.ts';
-import { beginRest, mayRest, rests } from './quiescence.ts';
+import { freeInflight, newProgress, noteInflight, type Progress, probeFrom, streamFrom } from './progress.ts';
+import { beginQuiescence, extendQuiescence, mayQuiesce } from './quiescence.ts';
 
 /**
  * Returns the peers to which a leader replicates: all members, including those that an uncommitted change removes. It also returns
@@ -48,8 +41,8 @@ export function newPeer(core: Core, key: MemberKey): Progress {
   const progress = newProgress((core.log.last.index + 1) as Index, core.now);
   progress.boot = core.bonded.get(key) ?? null;
   progress.bonded = core.bonded.has(key);
-  progress.pulses = core.pulsing.has(key);
-  progress.paced = isObserver(core.log.configuration, key);
+  progress.hasKeepalives = core.keepalivePeers.has(key);
+  progress.isObserver = isObserver(core.log.configuration, key);
   core.peers.set(key, progress);
   return progress;
 }
@@ -58,10 +51,10 @@ export function newPeer(core: Core, key: MemberKey): Progress {
  * Handles a new bond (peer connection). A new boot nonce means that the peer has restarted and may have lost entries, so its match index
  * is reset.
  */
-export function peerBonded(core: Core, peer: MemberKey, boot: string, pulses = false): void {
+export function peerBonded(core: Core, peer: MemberKey, boot: string, hasKeepalives = false): void {
   core.bonded.set(peer, boot);
-  if (pulses) core.pulsing.add(peer);
-  else core.pulsing.delete(peer);
+  if (hasKeepalives) core.keepalivePeers.add(peer);
+  else core.keepalivePeers.delete(peer);
   forgetReadsWith(core, peer);
   if (core.role !== 'leader' || !trackedPeers(core).has(peer)) return;
   const progress = core.peers.get(peer) ?? newPeer(core, peer);
@@ -73,8 +66,8 @@ export function peerBonded(core: Core, peer: MemberKey, boot: string, pulses = f
   }
   progress.bonded = true;
   progress.departed = false;
-  progress.pulses = pulses;
-  progress.resting = false;
+  progress.hasKeepalives = hasKeepalives;
+  progress.isQuiescent = false;
   progress.sentCommit = 0 as Index;
   probeFrom(progress, (core.log.last.index + 1) as Index);
   sendAppends(core, peer, progress);
@@ -82,14 +75,14 @@ export function peerBonded(core: Core, peer: MemberKey, boot: string, pulses = f
 
 export function peerUnbonded(core: Core, peer: MemberKey, departed = false): void {
   core.bonded.delete(peer);
-  core.pulsing.delete(peer);
+  core.keepalivePeers.delete(peer);
   forgetReadsWith(core, peer);
   forgetClock(core, peer);
   const progress = core.peers.get(peer);
   if (progress === undefined) return;
   progress.bonded = false;
   progress.departed = departed;
-  progress.pulses = progress.resting = false;
+  progress.hasKeepalives = progress.isQuiescent = false;
   probeFrom(progress, (progress.match + 1) as Index);
 }
 
@@ -110,7 +103,7 @@ export function broadcastAppends(core: Core): void {
 /** Sends the delayed messages to observers. */
 export function serveObservers(core: Core): void {
   core.observersAt = Number.POSITIVE_INFINITY;
-  for (const [key, progress] of core.peers) if (progress.paced) serve(core, key, progress);
+  for (const [key, progress] of core.peers) if (progress.isObserver) sendDelayed(core, key, progress);
 }
 
 /** Handles a peer's read request on the leader. An observer gets its delayed messages now, before the read's heartbeat round. */
@@ -118,30 +111,30 @@ export function serveReader(core: Core, from: MemberKey): void {
   const progress = core.peers.get(from);
   if (core.role !== 'leader' || progress === undefined) return;
   makeEager(core, from);
-  if (progress.paced) serve(core, from, progress);
+  if (progress.isObserver) sendDelayed(core, from, progress);
 }
 
-function serve(core: Core, to: MemberKey, progress: Progress): void {
+function sendDelayed(core: Core, to: MemberKey, progress: Progress): void {
   sendAppends(core, to, progress, true);
   sendCommit(core, to, progress, true);
 }
 
 /** Sends one follower its missing entries: a single append in `probe`, and otherwise up to its in-flight limit. */
 export function sendAppends(core: Core, to: MemberKey, progress: Progress, atOnce = false): void {
-  if (!progress.bonded || progress.reading !== null) return;
+  if (!progress.bonded || progress.pendingReadTicket !== null) return;
   if (progress.mode === 'probe') {
-    if (progress.asked === null) sendOne(core, to, progress);
+    if (progress.probeIndex === null) sendOne(core, to, progress);
     return;
   }
   if (progress.next > core.log.last.index || (!atOnce && delaysSend(core, progress))) return;
   while (
     progress.next <= core.log.last.index &&
     progress.inflightBytes < core.options.maxInflightBytes &&
-    progress.reading === null &&
-    !(progress.mode === 'catch-up' && progress.awaitsBeat)
+    progress.pendingReadTicket === null &&
+    !(progress.mode === 'catch-up' && progress.awaitsHeartbeat)
   ) {
     if (!sendOne(core, to, progress)) return;
-    progress.awaitsBeat = progress.mode === 'catch-up' && progress.next <= core.commit;
+    progress.awaitsHeartbeat = progress.mode === 'catch-up' && progress.next <= core.commit;
   }
 }
 
@@ -150,7 +143,7 @@ function sendOne(core: Core, to: MemberKey, progress: Progress): boolean {
   const { log, options } = core;
   const next = Math.max(progress.next, log.base.index + 1) as Index;
   progress.next = next;
-  const shared = core.memo;
+  const shared = core.cachedAppend;
   if (shared !== null && shared.next === next) {
     sendAppend(core, to, progress, shared.message);
     return true;
@@ -163,25 +156,25 @@ function sendOne(core: Core, to: MemberKey, progress: Progress): boolean {
       sendCatchUp(core, to, progress);
       return true;
     }
-    core.tickets += 1;
-    progress.reading = core.tickets;
+    core.lastTicket += 1;
+    progress.pendingReadTicket = core.lastTicket;
     core.effects.push({
       type: 'read-log',
-      ticket: core.tickets,
+      ticket: core.lastTicket,
       first: next,
       last: Math.min(log.windowFirst - 1, log.last.index) as Index,
       maxBytes: options.maxAppendBytes,
     });
     return true;
   }
-  const message = appendOf(core, next, entries);
+  const message = createAppend(core, next, entries);
   // Followers at the same position share one message object, so that it is encoded once.
-  core.memo = { next, message };
+  core.cachedAppend = { next, message };
   sendAppend(core, to, progress, message);
   return true;
 }
 
-function appendOf(core: Core, next: Index, entries: readonly Entry[]): Append {
+function createAppend(core: Core, next: Index, entries: readonly Entry[]): Append {
   const before = (next - 1) as Index;
   const term = core.log.termAt(before);
   invariant(term !== undefined, `the term before ${next} is known`);
@@ -192,29 +185,30 @@ function appendOf(core: Core, next: Index, entries: readonly Entry[]): Append {
 function sendAppend(core: Core, to: MemberKey, progress: Progress, message: Append): void {
   const last = message.entries.at(-1);
   if (progress.mode === 'probe') {
-    progress.asked = { end: last?.index ?? message.prev.index };
+    progress.probeIndex = { end: last?.index ?? message.prev.index };
   } else if (last !== undefined) {
     noteInflight(progress, message.entries);
     progress.next = (last.index + 1) as Index;
   }
   progress.sentCommit = message.commit;
   // The group is active, so resume heartbeat rounds, which keep the staleness bounds current.
-  progress.resting = false;
-  beatSoon(core);
+  progress.isQuiescent = false;
+  scheduleHeartbeat(core);
   send(core, to, message);
 }
 
 /** Sends old entries that were read from disk to the follower whose pending read has this ticket. */
 export function handleLogRead(core: Core, ticket: number, entries: readonly Entry[] | null): void {
   for (const [key, progress] of core.peers) {
-    if (progress.reading !== ticket) continue;
-    progress.reading = null;
+    if (progress.pendingReadTicket !== ticket) continue;
+    progress.pendingReadTicket = null;
     const first = entries?.[0];
     const stillThere = entries?.every((entry) => core.log.termAt(entry.index) === entry.term) ?? false;
     // A failed read is retried after the next heartbeat reply.
     if (entries === null || first === undefined || !stillThere) return;
     // The follower may have acknowledged some of these entries in the meantime.
-    if (first.index === progress.next) sendAppend(core, key, progress, appendOf(core, first.index, entries));
+    if (first.index === progress.next)
+      sendAppend(core, key, progress, createAppend(core, first.index, entries));
     sendAppends(core, key, progress);
     return;
   }
@@ -235,12 +229,12 @@ export function handleAppendReply(core: Core, from: MemberKey, message: AppendRe
     const stale = progress.mode === 'probe' ? prev !== progress.next - 1 : prev <= progress.match;
     if (stale) return;
     // Fast backtracking (Raft §5.3). The hint only suggests where to probe next, and proves no match.
-    const join = core.log.lastAtMost(hint.index, hint.term);
+    const join = core.log.lastWithTermAtMost(hint.index, hint.term);
     const next = Math.min(prev, join.index + 1);
     probeFrom(progress, Math.max(next, progress.match + 1) as Index);
   } else {
     // A match index below the end of the probe acknowledges earlier writes, and does not answer the probe.
-    const answered = message.match >= (progress.asked?.end ?? 0);
+    const answered = message.match >= (progress.probeIndex?.end ?? 0);
     if (progress.mode === 'probe' && answered) streamFrom(progress, (progress.match + 1) as Index);
   }
   sendAppends(core, from, progress);
@@ -248,7 +242,7 @@ export function handleAppendReply(core: Core, from: MemberKey, message: AppendRe
 
 function noteMatch(core: Core, from: MemberKey, progress: Progress, match: Index): void {
   if (match > core.log.last.index) {
-    note(
+    emitLogLine(
       core,
       'warn',
       `rejected match index ${match} from ${from}: this node's log ends at ${core.log.last.index}`,
@@ -259,27 +253,27 @@ function noteMatch(core: Core, from: MemberKey, progress: Progress, match: Index
   progress.match = match;
   progress.matchedAt = core.now;
   if (progress.next <= match) progress.next = (match + 1) as Index;
-  settleInflight(progress, match);
+  freeInflight(progress, match);
   timeAck(core, from, match);
   // An acknowledgement of committed entries cannot advance the commit index.
   if (match > core.commit) advanceCommit(core);
-  pursueTransfer(core);
+  advanceTransfer(core);
 }
 
 /** Ensures that a heartbeat follows within one interval, even if the group was quiescent. */
-function beatSoon(core: Core): void {
+function scheduleHeartbeat(core: Core): void {
   core.heartbeatAt = Math.min(core.heartbeatAt, core.now + core.options.heartbeatMs);
 }
 
 /** Sends the periodic heartbeats to all followers that are not quiescent. */
-export function beatOrRest(core: Core): void {
+export function heartbeatOrQuiesce(core: Core): void {
   core.heartbeatAt = core.now + core.options.heartbeatMs;
-  if (startRound(core) || core.reads.asked !== null || asksClocks(core)) {
+  if (startRound(core) || core.reads.asked !== null || isClockRequestDue(core)) {
     broadcastHeartbeats(core);
     return;
   }
   const peers = [...core.peers].filter(([, progress]) => progress.bonded);
-  const awake = peers.filter(([key, progress]) => !rests(core, key, progress));
+  const awake = peers.filter(([key, progress]) => !extendQuiescence(core, key, progress));
   // A leader without followers also starts rounds, because its staleness bound comes from them.
   if (awake.length > 0 || peers.length === 0) broadcastHeartbeats(core, awake);
   else core.heartbeatAt = core.now + quiescenceCheckMs(core.options);
@@ -289,11 +283,16 @@ export function beatOrRest(core: Core): void {
 export function broadcastHeartbeats(core: Core, to: Iterable<[MemberKey, Progress]> = core.peers): void {
   core.round += 1;
   beginRound(core);
-  keepTime(core);
+  advanceTimeReference(core);
   for (const [key, progress] of to) {
     if (!progress.bonded) continue;
-    progress.beat ??= { round: core.round, at: core.now, next: progress.next, asked: progress.asked };
-    sendHeartbeat(core, key, progress, mayRest(core, progress));
+    progress.pendingHeartbeat ??= {
+      round: core.round,
+      at: core.now,
+      next: progress.next,
+      asked: progress.probeIndex,
+    };
+    sendHeartbeat(core, key, progress, mayQuiesce(core, progress));
   }
   confirmRounds(core);
 }
@@ -307,7 +306,7 @@ export function broadcastCommit(core: Core, isLast = false): void {
   const isDue = isLast || core.now >= core.commitAt;
   if (isDue) core.commitAt = Number.POSITIVE_INFINITY;
   core.peers.forEach((progress, key) => {
-    sendCommit(core, key, progress, isDue && !progress.paced);
+    sendCommit(core, key, progress, isDue && !progress.isObserver);
   });
 }
 
@@ -316,10 +315,10 @@ function sendCommit(core: Core, to: MemberKey, progress: Progress, atOnce = fals
   if (atOnce || !delaysCommit(core, progress)) sendHeartbeat(core, to, progress);
 }
 
-function sendHeartbeat(core: Core, to: MemberKey, progress: Progress, rest = false): void {
+function sendHeartbeat(core: Core, to: MemberKey, progress: Progress, quiesces = false): void {
   const commit = Math.min(core.commit, progress.match) as Index;
   progress.sentCommit = commit;
-  beatSoon(core);
+  scheduleHeartbeat(core);
   const heartbeat: Heartbeat = {
     type: 'heartbeat',
     term: core.term,
@@ -328,7 +327,7 @@ function sendHeartbeat(core: Core, to: MemberKey, progress: Progress, rest = fal
     round: core.round,
     logEnd: core.log.last.index,
     ...freshnessFor(core, progress),
-    ...(rest ? { rest } : {}),
+    ...(quiesces ? { rest: quiesces } : {}),
   };
   send(core, to, heartbeat);
 }
@@ -345,26 +344,26 @@ export function handleHeartbeatReply(core: Core, from: MemberKey, message: Heart
     confirmReads(core);
   }
   noteMatch(core, from, progress, message.match);
-  if (message.rest === true && progress.pulses) beginRest(core, from, progress);
-  const { beat } = progress;
-  if (beat === null || message.round < beat.round) {
+  if (message.rest === true && progress.hasKeepalives) beginQuiescence(core, from, progress);
+  const { pendingHeartbeat } = progress;
+  if (pendingHeartbeat === null || message.round < pendingHeartbeat.round) {
     settleCatchUp(progress, message.session);
     return;
   }
-  boundClock(core, from, message.clock, beat.at);
-  progress.beat = null;
-  progress.awaitsBeat = false;
+  recordClockBounds(core, from, message.clock, pendingHeartbeat.at);
+  progress.pendingHeartbeat = null;
+  progress.awaitsHeartbeat = false;
   if (settleCatchUp(progress, message.session)) {
     // The follower missed the catch-up request, or its sync session ended with a gap. Start again.
     if (message.session !== progress.catchUp?.ticket) probeFrom(progress, (progress.match + 1) as Index);
   } else if (progress.mode === 'probe') {
-    const { asked } = progress;
-    if (asked !== null && asked === beat.asked) {
+    const { probeIndex } = progress;
+    if (probeIndex !== null && probeIndex === pendingHeartbeat.asked) {
       // The probe either arrived before this heartbeat and is waiting for the disk, or was lost and must be resent.
-      if (message.received >= asked.end) streamFrom(progress, (message.received + 1) as Index);
-      else progress.asked = null;
+      if (message.received >= probeIndex.end) streamFrom(progress, (message.received + 1) as Index);
+      else progress.probeIndex = null;
     }
-  } else if (message.received + 1 < beat.next) {
+  } else if (message.received + 1 < pendingHeartbeat.next) {
     probeFrom(progress, (progress.match + 1) as Index);
   }
   sendAppends(core, from, progress);

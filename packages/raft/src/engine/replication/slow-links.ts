@@ -5,14 +5,14 @@ import { isVoter } from '../state/quorum.ts';
 /*
  * A large message on a slow link holds up the heartbeats, or their replies, behind it. If only the leader's link is slow, an election is
  * the remedy, so voters at first treat this as silence. If it happens again in a later term, elections do not help, and the message would
- * never be committed. Its bytes then count as contact. Like pulses, they never confirm a read or extend a leader lease.
+ * never be committed. Its bytes then count as contact. Like keepalives, they never confirm a read or extend a leader lease.
  */
 
 /** For how many election timeouts a node remembers a slow message. */
-const MEMORY_TIMEOUTS = 60;
+const SLOW_LINK_EXPIRY_TIMEOUTS = 60;
 
 /** Handles the arrival of more bytes of a slow message. */
-export function handleArriving(core: Core, from: MemberKey): void {
+export function handleBytesArriving(core: Core, from: MemberKey): void {
   const progress = core.role === 'leader' ? core.peers.get(from) : undefined;
   const isFromLeader = core.role === 'follower' && core.leader === from;
   const contactAt = isFromLeader ? core.leaderContactAt : progress?.lastContactAt;
@@ -37,7 +37,7 @@ function recordSlowMessage(core: Core, silentMs: number): boolean {
   const since =
     isRemembered && now < slowLink.arrivedAt + electionMinMs / 2 ? slowLink.since : now - silentMs;
   const isSlow = !isRemembered || now >= since + electionMinMs / 2;
-  const until = isSlow ? now + MEMORY_TIMEOUTS * electionMinMs : slowLink.until;
+  const until = isSlow ? now + SLOW_LINK_EXPIRY_TIMEOUTS * electionMinMs : slowLink.until;
   core.slowLink = { term, until, since, arrivedAt: now };
   return term < core.term;
 }

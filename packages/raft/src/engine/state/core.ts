@@ -8,7 +8,7 @@ import {
   type MemberKey,
   type Term,
 } from '@smalti/core';
-import type { Effect, EngineRole, LogShape } from '../io.ts';
+import type { Effect, EngineRole, LogMetadata } from '../io.ts';
 import { EngineLog } from '../log/log.ts';
 import type { Append, Message } from '../messages.ts';
 import type { Progress } from '../replication/progress.ts';
@@ -20,9 +20,9 @@ import {
   newClocks,
   newFreshness,
   newSlowness,
-  type Pace,
-  type Session,
   type Slowness,
+  type SyncSessionState,
+  type TimeReference,
 } from './substates.ts';
 
 /** The timeouts, in milliseconds, and limits of one engine. */
@@ -68,7 +68,7 @@ export interface EngineOptions {
 /** The state that was recovered from disk. */
 export interface Recovered {
   readonly hardState: HardState;
-  readonly shape: LogShape;
+  readonly shape: LogMetadata;
   /** Group time of the last entry. */
   readonly lastStamp: number;
 }
@@ -82,7 +82,7 @@ export interface PendingWrite {
    * The write's completion proves durability only up to this index. If the log is truncated while the write is pending, this index is
    * lowered.
    */
-  vouches: Index;
+  provesDurableThrough: Index;
   readonly at: number;
   /** If this write installs a checkpoint: the committed index that becomes the log's base. Otherwise 0. */
   readonly installs: Index;
@@ -109,17 +109,17 @@ export interface Core {
   vote: MemberKey | null;
   doubt: boolean;
   /** While this node is in doubt (may have lost acknowledged entries): the peers that reported a rollback of its data directory. */
-  readonly witnesses: Set<MemberKey>;
+  readonly rollbackReporters: Set<MemberKey>;
   /** Until this time, this node's votes are marked as doubtful (see `doubt.ts`) while any voter is not connected. */
   readonly awaitsVotersUntil: number;
   commit: Index;
   lastStamp: number;
-  pace: Pace;
+  timeReference: TimeReference;
   /**
    * The highest timestamp that the next entry may have without logging a time jump, as of the given monotonic time. The limit rises as
    * time passes.
    */
-  stampCeiling: Pace;
+  stampCeiling: TimeReference;
   /** Starts as the option of the same name, and is false once this node has won an election. */
   leasesAreOrphaned: boolean;
   readonly clocks: Clocks;
@@ -143,8 +143,8 @@ export interface Core {
   /** When this node last rejected a pre-vote because the candidate's log was behind. */
   rejectedPreVoteAt: number;
   bonded: Map<MemberKey, string>;
-  /** Peers whose connection keepalives (pulses) can replace heartbeats. */
-  pulsing: Set<MemberKey>;
+  /** Peers whose connection keepalives can replace heartbeats. */
+  keepalivePeers: Set<MemberKey>;
 
   disk: {
     seq: number;
@@ -173,14 +173,14 @@ export interface Core {
   /** Follower only: the highest commit index that the current leader has sent for the entries in our log. */
   matchedCommit: Index;
   /** Follower only: the current leader's highest commit index, which may be beyond our log. */
-  announced: Index;
+  leaderCommit: Index;
   acked: Index;
   ackOwed: boolean;
   doubtEnds: { term: Term; index: Index } | null;
   /** Follower only: the open sync session. */
-  session: Session | null;
+  session: SyncSessionState | null;
   /** The number of sync sessions so far. */
-  sessions: number;
+  syncSessionCount: number;
 
   /** Leader only: the replication progress of each peer. */
   peers: Map<MemberKey, Progress>;
@@ -195,8 +195,8 @@ export interface Core {
   /** Leader only: when to send the commit index on its own, unless an append carries it first. Infinity if the followers already have it. */
   commitAt: number;
   round: number;
-  memo: { next: Index; message: Append } | null;
-  tickets: number;
+  cachedAppend: { next: Index; message: Append } | null;
+  lastTicket: number;
   reads: {
     waiting: WaitingRead[];
     /** The heartbeat round in flight, and the read index for the reads that it confirms. */
@@ -214,7 +214,7 @@ export interface Core {
   /** True if this node would be a poor leader, in which case it waits longer before it campaigns. */
   reluctant: boolean;
   /** True from a `lasting` step-down until its cause has ended. The node then declines a leadership transfer. */
-  unfit: boolean;
+  declinesLeadership: boolean;
   /** The members that make no progress, among this node and its connected peers. They still count for commits, reads and votes. */
   readonly stalled: Set<MemberKey>;
   /** True while this node must not campaign. */
@@ -223,18 +223,18 @@ export interface Core {
   transfer: { readonly to: MemberKey; readonly until: number; isTimeoutNowSent: boolean } | null;
   readonly slowness: Slowness;
   /** Leader only: the index of the last configuration whose commit has been handled in this term. */
-  settled: Index;
+  handledConfigurationIndex: Index;
   /** The latest removal notice from a leader, or null. */
   removed: Removal | null;
   /** The configuration in the last `configuration` effect, and whether it was committed. */
-  shown: { index: Index; committed: boolean };
+  emittedConfiguration: { index: Index; committed: boolean };
 }
 
 /** A term this far above ours indicates a fault, since no group holds four billion elections. */
-const ABSURD_TERMS = 2 ** 32;
+const MAX_TERM_JUMP = 2 ** 32;
 
 export function isImplausibleTerm(core: Core, term: Term): boolean {
-  return term > core.term + ABSURD_TERMS || !Number.isSafeInteger(term);
+  return term > core.term + MAX_TERM_JUMP || !Number.isSafeInteger(term);
 }
 
 /** A notice from the leader of `term` that the configuration at index `at` does not include this node. */
@@ -258,11 +258,11 @@ export function newCore(options: EngineOptions, recovered: Recovered, now: numbe
     term: hardState.term,
     vote: hardState.vote,
     doubt: hardState.doubt,
-    witnesses: new Set(),
+    rollbackReporters: new Set(),
     awaitsVotersUntil: now + (options.awaitVotersMs ?? 0),
     commit: Math.max(hardState.commit, shape.base.index) as Index,
     lastStamp: recovered.lastStamp,
-    pace: { time: recovered.lastStamp, at: now },
+    timeReference: { time: recovered.lastStamp, at: now },
     stampCeiling: { time: recovered.lastStamp, at: now },
     leasesAreOrphaned: options.leasesAreOrphaned === true,
     clocks: newClocks(),
@@ -275,7 +275,7 @@ export function newCore(options: EngineOptions, recovered: Recovered, now: numbe
     leaderContactAt: options.leaseMs > 0 ? now : Number.NEGATIVE_INFINITY,
     rejectedPreVoteAt: Number.NEGATIVE_INFINITY,
     bonded: new Map(),
-    pulsing: new Set(),
+    keepalivePeers: new Set(),
     disk: {
       seq: 0,
       pending: [],
@@ -293,37 +293,37 @@ export function newCore(options: EngineOptions, recovered: Recovered, now: numbe
     votes: new Map(),
     verified: 0 as Index,
     matchedCommit: 0 as Index,
-    announced: 0 as Index,
+    leaderCommit: 0 as Index,
     acked: 0 as Index,
     ackOwed: false,
     doubtEnds: null,
     session: null,
-    sessions: 0,
+    syncSessionCount: 0,
     peers: new Map(),
     termStart: 0 as Index,
     heartbeatAt: Number.POSITIVE_INFINITY,
     observersAt: Number.POSITIVE_INFINITY,
     commitAt: Number.POSITIVE_INFINITY,
     round: 0,
-    memo: null,
-    tickets: 0,
+    cachedAppend: null,
+    lastTicket: 0,
     reads: { waiting: [], asked: null, remote: new Map(), isSlow: false },
     freshness: newFreshness(),
     lease: null,
     leaseEndedIn: 0 as Term,
     reluctant: options.reluctant ?? false,
-    unfit: false,
+    declinesLeadership: false,
     stalled: new Set(),
     suspended: false,
     transfer: null,
     slowness: newSlowness(now),
-    settled: 0 as Index,
+    handledConfigurationIndex: 0 as Index,
     removed: null,
-    shown: { index: 0 as Index, committed: false },
+    emittedConfiguration: { index: 0 as Index, committed: false },
   };
   core.verified = core.commit;
   const { configurationIndex } = core.log;
-  core.shown = { index: configurationIndex, committed: configurationIndex <= core.commit };
+  core.emittedConfiguration = { index: configurationIndex, committed: configurationIndex <= core.commit };
   resetElectionTimer(core);
   if (options.isAlone || (options.trustsLog && isSoleMember(core))) core.electionAt = now;
   return core;
@@ -346,7 +346,7 @@ export function send(core: Core, to: MemberKey, message: Message): void {
   core.outbox.push({ needs: -1, to, message });
 }
 
-export function note(core: Core, level: 'info' | 'warn', text: string): void {
+export function emitLogLine(core: Core, level: 'info' | 'warn', text: string): void {
   core.effects.push({ type: 'note', level, text });
 }
 
@@ -355,14 +355,14 @@ export function note(core: Core, level: 'info' | 'warn', text: string): void {
  * than the one in the notice, or is from an earlier term. In the second case our configuration cannot be valid, or the leader would have
  * it too.
  */
-export function outweighs({ at, term }: Removal, log: EngineLog): boolean {
+export function removalOverridesLog({ at, term }: Removal, log: EngineLog): boolean {
   const { configurationIndex } = log;
   return configurationIndex <= at || (log.termAt(configurationIndex) ?? term) < term;
 }
 
 /** Returns true if this node received a removal notice and no later configuration includes this node. */
 export function isRemoved({ removed, log }: Core): boolean {
-  return removed !== null && outweighs(removed, log);
+  return removed !== null && removalOverridesLog(removed, log);
 }
 
 /**
@@ -371,14 +371,16 @@ export function isRemoved({ removed, log }: Core): boolean {
  */
 export function isSelfVoter(core: Core): boolean {
   if (isRemoved(core)) return false;
-  return core.log.since(core.commit).some(({ configuration }) => isVoter(configuration, core.options.self));
+  return core.log
+    .configurationsSince(core.commit)
+    .some(({ configuration }) => isVoter(configuration, core.options.self));
 }
 
 /** Picks a random election timeout within the configured range, tripled for a node that is stalled or reluctant to lead. */
 export function resetElectionTimer(core: Core, since = core.now): void {
   const { electionMinMs, electionMaxMs } = core.options;
-  const drawn = electionMinMs + core.random.next() * (electionMaxMs - electionMinMs);
-  core.electionAt = since + drawn * (core.reluctant || core.stalled.has(core.options.self) ? 3 : 1);
+  const timeoutMs = electionMinMs + core.random.next() * (electionMaxMs - electionMinMs);
+  core.electionAt = since + timeoutMs * (core.reluctant || core.stalled.has(core.options.self) ? 3 : 1);
 }
 
 /*

@@ -16,7 +16,7 @@ function keysOf(members: readonly Member[]): readonly MemberKey[] {
   return keys;
 }
 
-function holdsIn(members: readonly Member[], yes: (key: MemberKey) => boolean): boolean {
+function holdsForMajority(members: readonly Member[], yes: (key: MemberKey) => boolean): boolean {
   if (members.length === 0) return true;
   let count = 0;
   for (const key of keysOf(members)) if (yes(key)) count += 1;
@@ -28,7 +28,7 @@ function holdsIn(members: readonly Member[], yes: (key: MemberKey) => boolean): 
  * majority never depends on which nodes are reachable.
  */
 export function hasQuorum(configuration: Configuration, yes: (key: MemberKey) => boolean): boolean {
-  return holdsIn(configuration.voters, yes) && holdsIn(configuration.outgoing, yes);
+  return holdsForMajority(configuration.voters, yes) && holdsForMajority(configuration.outgoing, yes);
 }
 
 /** Returns true if `no` holds for so many voters that {@link hasQuorum} cannot become true. */
@@ -39,7 +39,7 @@ export function quorumIsLost(configuration: Configuration, no: (key: MemberKey) 
   return lost(configuration.voters) || lost(configuration.outgoing);
 }
 
-function reachedIn(members: readonly Member[], reachedBy: (key: MemberKey) => number): number {
+function majorityValue(members: readonly Member[], reachedBy: (key: MemberKey) => number): number {
   if (members.length === 0) return Number.MAX_SAFE_INTEGER;
   // This runs for every reply. For so few values, an insertion sort is several times as fast as `sort`.
   const descending: number[] = [];
@@ -55,7 +55,10 @@ function reachedIn(members: readonly Member[], reachedBy: (key: MemberKey) => nu
 
 /** The highest value that a majority of the voters has reached. A joint configuration needs a majority of both voter sets. */
 export function quorumValue(configuration: Configuration, reachedBy: (key: MemberKey) => number): number {
-  return Math.min(reachedIn(configuration.voters, reachedBy), reachedIn(configuration.outgoing, reachedBy));
+  return Math.min(
+    majorityValue(configuration.voters, reachedBy),
+    majorityValue(configuration.outgoing, reachedBy),
+  );
 }
 
 /** The index up to which a majority holds the log. */

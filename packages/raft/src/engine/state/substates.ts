@@ -4,7 +4,7 @@ import type { TermTable } from '../log/term-table.ts';
 // Parts of the engine's state. The functions that change them are in other files.
 
 /** Entries from the leader that are buffered during a sync session. They start right after `after`. */
-interface Kept {
+interface BufferedEntries {
   readonly after: Cursor;
   entries: Entry[];
   /** The size of the buffered entries in memory. */
@@ -12,7 +12,7 @@ interface Kept {
 }
 
 /** The sync session of a follower that is catching up or repairing its state. */
-export interface Session {
+export interface SyncSessionState {
   /** The ordinal of this sync session within the engine. A request with another epoch is refused. */
   readonly epoch: number;
   /** The leader's id for its catch-up request; 0 once that leader is gone. */
@@ -29,22 +29,22 @@ export interface Session {
   position: Cursor;
   /** Our log is known to hold the committed entries up to here. */
   end: Cursor;
-  kept: Kept | null;
+  buffered: BufferedEntries | null;
   /** The checkpoints that may be installed, oldest first. */
   anchors: readonly Anchor[];
   /** True while the state machine's state is damaged, even if the log is complete. Installing a checkpoint clears this flag. */
-  repairs: boolean;
+  isRepair: boolean;
   /**
    * True if a leader reported missing entries. Otherwise the session only repairs the state, and normal replication keeps appending to
    * the log.
    */
-  lacks: boolean;
+  lacksEntries: boolean;
   /** A sole voter does not campaign before this time, because its election would end a repair that makes progress. */
   busyUntil?: number;
 }
 
 /** A reference point: group time was `time` when the monotonic clock read `at`. */
-export interface Pace {
+export interface TimeReference {
   readonly time: number;
   readonly at: number;
 }
@@ -101,7 +101,7 @@ export interface Lease {
 }
 
 /** Every write that was acknowledged anywhere before time `at` has an index of at most `index`. */
-export interface Fresh {
+export interface StalenessBound {
   /** Milliseconds on the engine's monotonic clock. */
   readonly at: number;
   readonly index: Index;
@@ -110,7 +110,7 @@ export interface Fresh {
 /** The data from which a node bounds the staleness of its state; see `freshness.ts`. */
 export interface Freshness {
   /** The newest known staleness bound, from any term. */
-  newest: Fresh | null;
+  newest: StalenessBound | null;
   /** The term to which the rounds below belong. */
   term: Term;
   /** Leader only: the heartbeat rounds that no quorum has answered yet. */
@@ -150,7 +150,7 @@ export function newDiskWindow(since: number): DiskWindow {
 /** Measures how punctual a leader's periodic heartbeats and the followers' replies were. */
 export interface LoopWindow {
   readonly since: number;
-  lateBeats: number;
+  lateHeartbeats: number;
   /** The total delay of the late heartbeats. */
   blockedMs: number;
   rounds: number;
@@ -161,7 +161,7 @@ export interface LoopWindow {
 }
 
 export function newLoopWindow(since: number): LoopWindow {
-  return { since, lateBeats: 0, blockedMs: 0, rounds: 0, round: null, replyDelays: new Map() };
+  return { since, lateHeartbeats: 0, blockedMs: 0, rounds: 0, round: null, replyDelays: new Map() };
 }
 
 /** The measurements by which a leader detects that it is slow: see `slow-leader.ts`. */

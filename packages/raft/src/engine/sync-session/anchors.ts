@@ -9,7 +9,7 @@ import { sendCatchUp } from './catch-up.ts';
  */
 
 /** Records the newest agreed checkpoint that is completely stored on this node. */
-export function takeAnchor(core: Core, anchor: Anchor): void {
+export function recordAnchor(core: Core, anchor: Anchor): void {
   core.anchor = anchor;
   const { at } = anchor;
   const held = core.log.termAt(at.index) === at.term && at.index <= core.disk.durable;
@@ -40,8 +40,8 @@ function resendCatchUp(core: Core, whom: (match: Index) => boolean): void {
  * entries can then install that checkpoint.
  */
 export function prune(core: Core, through: Index): void {
-  const most = Math.min(through, core.commit, core.anchor?.at.index ?? 0) as Index;
-  if (most <= core.log.base.index) return;
-  core.log.pruneTo(most);
-  resendCatchUp(core, (match) => match < most);
+  const max = Math.min(through, core.commit, core.anchor?.at.index ?? 0) as Index;
+  if (max <= core.log.base.index) return;
+  core.log.pruneTo(max);
+  resendCatchUp(core, (match) => match < max);
 }

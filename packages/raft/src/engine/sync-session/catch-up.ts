@@ -25,18 +25,18 @@ export function sendCatchUp(core: Core, to: MemberKey, progress: Progress, ancho
   const { rows, through } = log.termRows((since.index + 1) as Index, MAX_TERM_ROWS);
   // Any entry after the end of our log will be of this term.
   if (rows.length === 0) rows.push({ first: (since.index + 1) as Index, term: core.term });
-  const most = Math.min(core.commit, through ?? Number.POSITIVE_INFINITY);
+  const max = Math.min(core.commit, through ?? Number.POSITIVE_INFINITY);
   // The catch-up target never moves back, and is never before a checkpoint that must be installed.
-  const least = Math.max(progress.catchUp?.position ?? 0, holdsBase ? 0 : (anchor?.at.index ?? 0));
-  const reached = Math.min(most, Math.max(log.windowFirst - 1, least)) as Index;
+  const min = Math.max(progress.catchUp?.position ?? 0, holdsBase ? 0 : (anchor?.at.index ?? 0));
+  const reached = Math.min(max, Math.max(log.windowFirst - 1, min)) as Index;
   const position = cursorAt(core, reached);
   const entries = log.slice((reached + 1) as Index, log.last.index, core.options.maxAppendBytes) ?? [];
-  core.tickets += 1;
-  const ticket = core.tickets;
+  core.lastTicket += 1;
+  const ticket = core.lastTicket;
   probeFrom(progress, (reached + entries.length + 1) as Index);
   progress.mode = 'catch-up';
   progress.catchUp = { ticket, position: reached, since: since.index, anchored };
-  progress.awaitsBeat = progress.next <= core.commit;
+  progress.awaitsHeartbeat = progress.next <= core.commit;
   noteInflight(progress, entries);
   send(core, to, {
     type: 'catch-up',

@@ -1,8 +1,8 @@
 import { type Anchor, type Entry, type Index, sameCursor } from '@smalti/core';
-import { configurationOf } from '../log/log.ts';
+import { decodeEntryConfiguration } from '../log/log.ts';
 import { TermTable } from '../log/term-table.ts';
 import { stageReset } from '../persistence.ts';
-import { type Core, note } from '../state/core.ts';
+import { type Core, emitLogLine } from '../state/core.ts';
 import { noteTime } from '../time/group-time.ts';
 import { noteLastStamp } from '../time/time-jumps.ts';
 import { sessionWithEpoch } from './session-requests.ts';
@@ -14,7 +14,7 @@ import { addAnchor, endSession } from './session-state.ts';
  */
 
 /** Returns why no checkpoint can be written now, or null. */
-function refuseNow(core: Core): string | null {
+function findInstallObstacle(core: Core): string | null {
   if (core.disk.full) return 'the disk is full';
   return core.disk.pending.some((write) => write.installs > 0) ? 'a checkpoint is being installed' : null;
 }
@@ -24,12 +24,12 @@ export function mayInstall(core: Core, epoch: number, anchor: Anchor): string | 
   const session = sessionWithEpoch(core, epoch);
   if (typeof session === 'string') return session;
   const { at, root } = anchor;
-  const busy = refuseNow(core);
+  const busy = findInstallObstacle(core);
   if (busy !== null) return busy;
   const isKnown = session.anchors.some((known) => sameCursor(known.at, at) && known.root === root);
   if (!isKnown) return `the checkpoint at ${at.index} is not among those last announced`;
   if (at.index > core.commit) return null;
-  if (!session.repairs)
+  if (!session.isRepair)
     return `the checkpoint at ${at.index} is not ahead of this node's commit index, ${core.commit}`;
   return core.log.termAt(at.index) === at.term ? null : `the log starts after the checkpoint at ${at.index}`;
 }
@@ -47,7 +47,7 @@ export function install(
   if (refusal !== null || session === null) return refusal;
   const { at } = anchor;
   const { index } = configuration;
-  const inForce = configurationOf(configuration);
+  const inForce = decodeEntryConfiguration(configuration);
   if (inForce === null || index > at.index) return `entry ${index} has no configuration for ${at.index}`;
   const held = Math.max(session.end.index, core.commit) as Index;
   stageReset(core, at, { index, configuration: inForce }, configuration, held);
@@ -55,8 +55,8 @@ export function install(
   noteTime(core, stamp);
   noteLastStamp(core, stamp);
   if (at.index > session.end.index) session.end = at;
-  session.repairs = false;
-  note(core, 'info', `installing the checkpoint at ${at.index}`);
+  session.isRepair = false;
+  emitLogLine(core, 'info', `installing the checkpoint at ${at.index}`);
   return null;
 }
 
@@ -69,20 +69,20 @@ export function beginRepair(core: Core, anchor: Anchor): string | null {
   const { at } = anchor;
   if (core.role === 'leader') return 'this node is the leader, and must transfer leadership first';
   // On a full disk, the store may need a fetched chunk before it can collect garbage.
-  const busy = core.disk.full ? null : refuseNow(core);
+  const busy = core.disk.full ? null : findInstallObstacle(core);
   if (busy !== null) return busy;
   const there = log.termAt(at.index);
   if (at.index <= core.commit && there !== at.term)
     return `the log starts after the checkpoint at ${at.index}`;
   const { session } = core;
   if (session !== null) {
-    session.repairs = true;
+    session.isRepair = true;
     addAnchor(session, anchor);
     core.effects.push({ type: 'session-moved', epoch: session.epoch });
     return null;
   }
-  core.sessions += 1;
-  const epoch = core.sessions;
+  core.syncSessionCount += 1;
+  const epoch = core.syncSessionCount;
   const end = { index: core.commit, term: log.termAt(core.commit) ?? log.base.term };
   const ceiling = Math.max(core.commit, at.index) as Index;
   core.session = {
@@ -94,10 +94,10 @@ export function beginRepair(core: Core, anchor: Anchor): string | null {
     ceiling,
     position: at,
     end,
-    kept: null,
+    buffered: null,
     anchors: [anchor],
-    repairs: true,
-    lacks: false,
+    isRepair: true,
+    lacksEntries: false,
   };
   core.effects.push({ type: 'session-opened', epoch, position: at, ceiling, entries: [] });
   return null;
@@ -107,6 +107,6 @@ export function beginRepair(core: Core, anchor: Anchor): string | null {
 export function endRepair(core: Core, cancels: boolean): void {
   const { session } = core;
   if (session === null) return;
-  session.repairs = false;
-  if (cancels && !session.lacks) endSession(core, 'cancelled');
+  session.isRepair = false;
+  if (cancels && !session.lacksEntries) endSession(core, 'cancelled');
 }

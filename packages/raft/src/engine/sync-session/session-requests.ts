@@ -1,13 +1,13 @@
 import { type Cursor, type Entry, type Index, sameCursor } from '@smalti/core';
 import { stageEntries, stageTruncation } from '../persistence.ts';
 import { followCommit, raiseCommit } from '../replication/commit.ts';
-import { type Core, note } from '../state/core.ts';
-import type { Session } from '../state/substates.ts';
+import { type Core, emitLogLine } from '../state/core.ts';
+import type { SyncSessionState } from '../state/substates.ts';
 
 /* Requests from sync sessions. Each is validated against the leaders' announcements and the disk. A refused request changes nothing. */
 
 /** Returns the open session with this epoch, or the reason why there is none. */
-export function sessionWithEpoch(core: Core, epoch: number): Session | string {
+export function sessionWithEpoch(core: Core, epoch: number): SyncSessionState | string {
   const { session } = core;
   if (session !== null && session.epoch === epoch) return session;
   return session === null
@@ -19,7 +19,7 @@ export function sessionWithEpoch(core: Core, epoch: number): Session | string {
 export function appendCommitted(core: Core, epoch: number, entries: readonly Entry[]): string | null {
   const session = sessionWithEpoch(core, epoch);
   if (typeof session === 'string') return session;
-  if (!session.lacks) return 'the session is repairing the state: the log has no missing entries';
+  if (!session.lacksEntries) return 'the session is repairing the state: the log has no missing entries';
   const refusal = refuseRun(core, session, entries);
   if (refusal !== null) return refusal;
   const { log } = core;
@@ -40,7 +40,7 @@ export function appendCommitted(core: Core, epoch: number, entries: readonly Ent
   return null;
 }
 
-function refuseRun(core: Core, session: Session, entries: readonly Entry[]): string | null {
+function refuseRun(core: Core, session: SyncSessionState, entries: readonly Entry[]): string | null {
   const [first] = entries;
   if (first === undefined) return 'no entries were given';
   if (first.index > session.end.index + 1) {
@@ -65,8 +65,8 @@ function refuseRun(core: Core, session: Session, entries: readonly Entry[]): str
 export function commitInSession(core: Core, epoch: number, at: Cursor): string | null {
   const session = sessionWithEpoch(core, epoch);
   if (typeof session === 'string') return session;
-  const most = Math.min(session.end.index, session.ceiling, core.disk.durable);
-  if (at.index > most) return `${at.index} is beyond the last verified, announced and durable entry, ${most}`;
+  const max = Math.min(session.end.index, session.ceiling, core.disk.durable);
+  if (at.index > max) return `${at.index} is beyond the last verified, announced and durable entry, ${max}`;
   const term = core.log.termAt(at.index);
   if (term !== at.term) return `entry ${at.index} has term ${term ?? 'unknown'}, not ${at.term}`;
   raiseCommit(core, at.index);
@@ -78,24 +78,24 @@ export function finishSession(core: Core, epoch: number, at: Cursor): string | n
   const session = sessionWithEpoch(core, epoch);
   if (typeof session === 'string') return session;
   const { log, disk } = core;
-  if (session.repairs) return 'the state is corrupt: a checkpoint must be installed';
-  if (!session.lacks) return finishRepair(core, session, at);
+  if (session.isRepair) return 'the state is corrupt: a checkpoint must be installed';
+  if (!session.lacksEntries) return finishRepair(core, session, at);
   if (!sameCursor(at, log.last)) return `the log ends at ${log.last.index} of term ${log.last.term}`;
   if (!sameCursor(at, session.end)) return `entries are verified only up to ${session.end.index}`;
   if (disk.durable < at.index) return `the log is durable only up to ${disk.durable}`;
   if (at.index < session.position.index) return `the position to reach is ${session.position.index}`;
-  const { kept } = session;
+  const { buffered } = session;
   core.session = null;
   core.ackOwed = true;
   const joinsAt = ({ index, term }: Cursor): boolean => index < log.base.index || log.termAt(index) === term;
-  if (kept !== null && joinsAt(kept.after)) {
-    const fresh = kept.entries.filter((entry) => entry.index > log.last.index);
-    const joins = kept.entries.every((entry) => entry.index > log.last.index || joinsAt(entry));
+  if (buffered !== null && joinsAt(buffered.after)) {
+    const fresh = buffered.entries.filter((entry) => entry.index > log.last.index);
+    const joins = buffered.entries.every((entry) => entry.index > log.last.index || joinsAt(entry));
     if (joins) {
       stageEntries(core, fresh);
       core.verified = Math.max(core.verified, log.last.index) as Index;
     } else {
-      note(
+      emitLogLine(
         core,
         'warn',
         `discarding the entries that the leader sent during the session: they do not follow ${at.index}`,
@@ -107,7 +107,7 @@ export function finishSession(core: Core, epoch: number, at: Cursor): string | n
 }
 
 /** Ends a repair session. Replication has continued throughout. */
-function finishRepair(core: Core, session: Session, at: Cursor): string | null {
+function finishRepair(core: Core, session: SyncSessionState, at: Cursor): string | null {
   const { log, disk } = core;
   const term = log.termAt(at.index);
   if (term !== at.term) return `entry ${at.index} has term ${term ?? 'unknown'}, not ${at.term}`;

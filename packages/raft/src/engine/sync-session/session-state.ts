@@ -1,7 +1,7 @@
 import type { Anchor, Index, Term } from '@smalti/core';
 import type { SessionEnd } from '../io.ts';
 import type { Core } from '../state/core.ts';
-import type { Session } from '../state/substates.ts';
+import type { SyncSessionState } from '../state/substates.ts';
 
 /**
  * The maximum number of announced checkpoints that a sync session may still install. Older ones stay installable so that a newer
@@ -10,15 +10,15 @@ import type { Session } from '../state/substates.ts';
 const MAX_ANCHORS = 1_024;
 
 /** Allows the session to install a checkpoint. */
-export function addAnchor(session: Session, anchor: Anchor): void {
+export function addAnchor(session: SyncSessionState, anchor: Anchor): void {
   if (session.anchors.some(({ at }) => at.index === anchor.at.index)) return;
   const all = [...session.anchors, anchor].sort((a, b) => a.at.index - b.at.index);
   session.anchors = all.slice(-MAX_ANCHORS);
 }
 
 /** Returns true if the session can finish only by installing a checkpoint. */
-export function mustInstall(session: Session): boolean {
-  return session.repairs || session.end.index < session.since;
+export function mustInstall(session: SyncSessionState): boolean {
+  return session.isRepair || session.end.index < session.since;
 }
 
 /**
@@ -36,19 +36,19 @@ export function raiseCeiling(core: Core, term: Term, leaderCommit: Index): void 
 /** Drops the buffered entries after a change of term or leader, because they may never be committed. The session continues. */
 export function dropBufferedEntries(core: Core): void {
   if (core.session === null) return;
-  core.session.kept = null;
+  core.session.buffered = null;
   core.session.ticket = 0;
 }
 
 /** Ends the sync session because replication has closed the gap in the log, unless the state still needs repair. */
 export function endSessionAfterGapClosed(core: Core): void {
   const { session } = core;
-  if (session?.repairs !== true) {
+  if (session?.isRepair !== true) {
     endSession(core, 'replication');
     return;
   }
-  session.lacks = false;
-  session.kept = null;
+  session.lacksEntries = false;
+  session.buffered = null;
   session.ticket = 0;
 }
 

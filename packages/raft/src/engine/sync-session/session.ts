@@ -3,7 +3,7 @@ import { entryMemoryBytes } from '../log/entry-window.ts';
 import { TermTable } from '../log/term-table.ts';
 import type { Append, CatchUp } from '../messages.ts';
 import { type Core, send } from '../state/core.ts';
-import type { Session } from '../state/substates.ts';
+import type { SyncSessionState } from '../state/substates.ts';
 import { addAnchor, endSessionAfterGapClosed, raiseCeiling } from './session-state.ts';
 
 /*
@@ -12,10 +12,10 @@ import { addAnchor, endSessionAfterGapClosed, raiseCeiling } from './session-sta
  * the engine's session functions transfer that ownership.
  */
 
-function newSession(core: Core, message: CatchUp, table: TermTable, end: Cursor): Session {
-  core.sessions += 1;
+function newSession(core: Core, message: CatchUp, table: TermTable, end: Cursor): SyncSessionState {
+  core.syncSessionCount += 1;
   return {
-    epoch: core.sessions,
+    epoch: core.syncSessionCount,
     ticket: message.ticket,
     term: message.term,
     table,
@@ -23,10 +23,10 @@ function newSession(core: Core, message: CatchUp, table: TermTable, end: Cursor)
     ceiling: ceilingOf(message, table),
     position: message.position,
     end,
-    kept: null,
+    buffered: null,
     anchors: [],
-    repairs: false,
-    lacks: true,
+    isRepair: false,
+    lacksEntries: true,
   };
 }
 
@@ -40,12 +40,12 @@ function ceilingOf(message: CatchUp, table: TermTable): Index {
  *
  * @param joins true if `since` is in our log. Otherwise the term table cannot show how far our log matches the leader's.
  */
-export function takeCatchUp(core: Core, message: CatchUp, table: TermTable, joins: boolean): boolean {
-  const end = joins ? commonEnd(core, table, ceilingOf(message, table)) : heldEnd(core);
+export function acceptCatchUp(core: Core, message: CatchUp, table: TermTable, joins: boolean): boolean {
+  const end = joins ? lastMatchingEntry(core, table, ceilingOf(message, table)) : lastCertainEntry(core);
   if (end.index > core.verified) core.verified = end.index;
   const old = core.session;
   // The gap in the log may have been closed in the meantime.
-  if (old?.lacks !== true && end.index >= message.position.index) return false;
+  if (old?.lacksEntries !== true && end.index >= message.position.index) return false;
   if (old === null) {
     // The disk is full, so fetched entries could not be stored anyway. The leader repeats its request until there is space.
     if (core.disk.full) return true;
@@ -53,9 +53,9 @@ export function takeCatchUp(core: Core, message: CatchUp, table: TermTable, join
   } else {
     old.ticket = message.ticket;
     old.term = message.term;
-    old.table = tableWith(old, table);
+    old.table = mergeTermTables(old, table);
     old.since = message.since.index;
-    old.lacks = true;
+    old.lacksEntries = true;
     old.ceiling = Math.max(old.ceiling, ceilingOf(message, table)) as Index;
     // If no term table covers the old catch-up target, the session cannot reach it, so adopt the new target. The leader will send
     // another request from there.
@@ -63,28 +63,28 @@ export function takeCatchUp(core: Core, message: CatchUp, table: TermTable, join
     if (message.position.index > old.position.index || !isCovered) old.position = message.position;
     if (end.index > old.end.index) old.end = end;
   }
-  const session = core.session as Session;
+  const session = core.session as SyncSessionState;
   const { entries } = message;
-  session.kept = { after: message.position, entries: [], bytes: 0 };
+  session.buffered = { after: message.position, entries: [], bytes: 0 };
   if (message.anchor !== null && message.anchor.at.index <= session.ceiling)
     addAnchor(session, message.anchor);
   const { epoch, position, ceiling } = session;
   if (old === null) core.effects.push({ type: 'session-opened', epoch, position, ceiling, entries });
   else core.effects.push({ type: 'session-moved', epoch });
-  keep(core, session, message.position, entries);
+  bufferEntries(core, session, message.position, entries);
   return true;
 }
 
 /** Merges a new term table with the session's table. Entries that the older table showed as committed stay committed. */
-function tableWith(session: Session, table: TermTable): TermTable {
-  const older = session.table.upTo(session.ceiling);
+function mergeTermTables(session: SyncSessionState, table: TermTable): TermTable {
+  const older = session.table.truncatedTo(session.ceiling);
   // The new term table ends before the entries already fetched, so it does not cover the entries to fetch next.
   const isBehind = older.since.index > table.through && session.end.index > table.through;
-  return isBehind ? older : table.over(older);
+  return isBehind ? older : table.mergedWith(older);
 }
 
 /** Returns the last entry that is known to match every leader's log. */
-function heldEnd(core: Core): Cursor {
+function lastCertainEntry(core: Core): Cursor {
   const { log } = core;
   const index = Math.max(core.verified, log.base.index) as Index;
   return { index, term: log.termAt(index) ?? log.base.term };
@@ -94,33 +94,33 @@ function heldEnd(core: Core): Cursor {
  * Returns the last entry on which our log and the term table agree. A matching index and term proves that all earlier entries match too.
  * The caller has checked that `since` is in our log.
  */
-function commonEnd(core: Core, table: TermTable, ceiling: Index): Cursor {
+function lastMatchingEntry(core: Core, table: TermTable, ceiling: Index): Cursor {
   const { log } = core;
   const from = Math.max(core.verified, table.since.index, log.base.index) as Index;
   let end: Cursor = { index: from, term: log.termAt(from) ?? table.since.term };
   for (const [i, row] of table.rows.entries()) {
-    const last = Math.min(table.endOf(i), log.last.index, ceiling) as Index;
+    const last = Math.min(table.lastIndexOfRow(i), log.last.index, ceiling) as Index;
     if (last <= end.index) continue;
-    const ours = log.lastAtMost(last, row.term);
+    const ours = log.lastWithTermAtMost(last, row.term);
     if (ours.term !== row.term || ours.index < row.first) break;
     if (ours.index > end.index) end = ours;
-    if (ours.index < table.endOf(i)) break;
+    if (ours.index < table.lastIndexOfRow(i)) break;
   }
   return end;
 }
 
 /** Buffers the leader's entries up to the limit. The rest is dropped, and resent later. */
-function keep(core: Core, session: Session, prev: Cursor, entries: readonly Entry[]): void {
-  const { kept } = session;
-  if (kept === null || entries.length === 0) return;
-  const last = kept.entries.at(-1) ?? kept.after;
+function bufferEntries(core: Core, session: SyncSessionState, prev: Cursor, entries: readonly Entry[]): void {
+  const { buffered } = session;
+  if (buffered === null || entries.length === 0) return;
+  const last = buffered.entries.at(-1) ?? buffered.after;
   if (last.index !== prev.index || last.term !== prev.term) return;
   let bytes = 0;
   let count = 0;
   for (const entry of entries) {
-    if (kept.bytes + entryMemoryBytes(entry) > core.options.maxInflightBytes) break;
-    kept.entries.push(entry);
-    kept.bytes += entryMemoryBytes(entry);
+    if (buffered.bytes + entryMemoryBytes(entry) > core.options.maxInflightBytes) break;
+    buffered.entries.push(entry);
+    buffered.bytes += entryMemoryBytes(entry);
     bytes += entry.frame.length;
     count += 1;
   }
@@ -136,7 +136,7 @@ export function appendInSession(core: Core, from: MemberKey, message: Append, jo
   const { session } = core;
   if (session === null) return false;
   raiseCeiling(core, message.term, message.commit);
-  if (!session.lacks) return false;
+  if (!session.lacksEntries) return false;
   if (joins) {
     const { log } = core;
     const last = message.entries.at(-1);
@@ -145,10 +145,10 @@ export function appendInSession(core: Core, from: MemberKey, message: Append, jo
     if (awaitsVoters) endSessionAfterGapClosed(core);
     return false;
   }
-  const { kept } = session;
-  const last = kept?.entries.at(-1) ?? kept?.after;
+  const { buffered } = session;
+  const last = buffered?.entries.at(-1) ?? buffered?.after;
   if (last !== undefined && last.index === message.prev.index && last.term === message.prev.term) {
-    keep(core, session, message.prev, message.entries);
+    bufferEntries(core, session, message.prev, message.entries);
     return true;
   }
   send(core, from, {
@@ -162,6 +162,6 @@ export function appendInSession(core: Core, from: MemberKey, message: Append, jo
 }
 
 /** Returns the term table of a catch-up request. */
-export function tableOf(message: CatchUp): TermTable {
+export function createTermTable(message: CatchUp): TermTable {
   return new TermTable(message.since, message.rows, message.through ?? Number.POSITIVE_INFINITY);
 }

@@ -25,7 +25,7 @@ const LEAD_BYTES = 8;
  * Records a voter's wall clock, which the voter read between `askedAt` and now. The two bounds keep a delayed reply from looking like a
  * clock that is behind.
  */
-export function boundClock(
+export function recordClockBounds(
   { clocks, now }: Core,
   peer: MemberKey,
   wall: number | undefined,
@@ -36,7 +36,7 @@ export function boundClock(
 }
 
 /** Returns the lead that this leader must log in place of `leadMs`, or null if `leadMs` is right or no majority shows otherwise. */
-export function dueLead(core: Core, now: number, wall: number, leadMs: number): number | null {
+export function dueCalendarLead(core: Core, now: number, wall: number, leadMs: number): number | null {
   if (core.role !== 'leader') return null;
   const time = groupTime(core, now, wall);
   // This runs in every event loop turn. A lead of 0 is right while no clock at all is far behind group time.
@@ -73,7 +73,7 @@ export interface CalendarLeadChange {
 }
 
 /** Returns the payload of a tick that sets the lead. It starts with a jump of 0. */
-export function leadPayload({ leadMs, previousMs }: CalendarLeadChange): Uint8Array {
+export function encodeCalendarLead({ leadMs, previousMs }: CalendarLeadChange): Uint8Array {
   const payload = new Uint8Array(JUMP_BYTES + 2 * LEAD_BYTES);
   const view = new DataView(payload.buffer);
   writeSafeInteger(view, JUMP_BYTES, leadMs);
@@ -82,13 +82,16 @@ export function leadPayload({ leadMs, previousMs }: CalendarLeadChange): Uint8Ar
 }
 
 /** Returns the lead that a tick's payload sets, in milliseconds; null if it sets none. */
-export function leadIn(payload: Uint8Array): number | null {
+export function decodeCalendarLead(payload: Uint8Array): number | null {
   if (payload.length < JUMP_BYTES + LEAD_BYTES) return null;
   return readSafeInteger(new DataView(payload.buffer, payload.byteOffset), JUMP_BYTES);
 }
 
 /** Returns the change of the lead in a tick's payload; null if it has none. */
 export function decodeCalendarLeadChange(payload: Uint8Array): CalendarLeadChange | null {
-  const [leadMs, previousMs] = [leadIn(payload), leadIn(payload.subarray(LEAD_BYTES))];
+  const [leadMs, previousMs] = [
+    decodeCalendarLead(payload),
+    decodeCalendarLead(payload.subarray(LEAD_BYTES)),
+  ];
   return leadMs === null || previousMs === null ? null : { leadMs, previousMs };
 }

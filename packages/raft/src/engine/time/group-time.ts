@@ -1,7 +1,7 @@
 import type { MemberKey } from '@smalti/core';
 import type { Core } from '../state/core.ts';
 import { quorumValue, votersOf } from '../state/quorum.ts';
-import type { Pace } from '../state/substates.ts';
+import type { TimeReference } from '../state/substates.ts';
 
 /*
  * Leaders stamp entries with group time, the only time that state machines see. Group time never goes back. It jumps ahead only as far
@@ -16,15 +16,15 @@ const MAX_DRIFT = 1 / 1024;
 
 /** A change of this size between two steps is a clock jump, not drift. */
 const JUMP_MS = 100;
-/** If a leader's clock differs from group time by `FAR_MS`, the leader requests its peers' clocks every `ASK_EVERY_MS`. */
-const FAR_MS = 1_000;
-const ASK_EVERY_MS = 10_000;
+/** If a leader's clock differs from group time by `CLOCK_SKEW_THRESHOLD_MS`, the leader requests its peers' clocks every `CLOCK_REQUEST_INTERVAL_MS`. */
+const CLOCK_SKEW_THRESHOLD_MS = 1_000;
+const CLOCK_REQUEST_INTERVAL_MS = 10_000;
 /** How long a leader's announcement of group time stays accurate enough. The estimate loses one second in about two hours. */
-const KNOWN_MS = 3_600_000;
+const LEADER_TIME_TTL_MS = 3_600_000;
 
 /** Records that group time has reached `time`, as shown by an entry or a checkpoint. */
 export function noteTime(core: Core, time: number): void {
-  if (time > ranTo(core.pace, core.now)) core.pace = { time, at: core.now };
+  if (time > extrapolateTime(core.timeReference, core.now)) core.timeReference = { time, at: core.now };
 }
 
 /**
@@ -35,13 +35,13 @@ export function noteTime(core: Core, time: number): void {
 export function recordLeaderTime(core: Core, time: number): void {
   const { clocks, now, term } = core;
   const isFirst = clocks.announcedTerm !== term;
-  const min = isFirst ? 0 : ranTo(core.pace, now) - (now - clocks.announcedAt) * MAX_DRIFT;
-  core.pace = { time: Math.max(time, min), at: now };
+  const min = isFirst ? 0 : extrapolateTime(core.timeReference, now) - (now - clocks.announcedAt) * MAX_DRIFT;
+  core.timeReference = { time: Math.max(time, min), at: now };
   clocks.announcedAt = now;
   clocks.announcedTerm = term;
 }
 
-function ranTo({ time, at }: Pace, now: number): number {
+function extrapolateTime({ time, at }: TimeReference, now: number): number {
   return time + (now - at) * MONOTONIC_RATE;
 }
 
@@ -68,12 +68,12 @@ export function forgetClocks({ clocks, now, wall }: Core): void {
 
 /** Returns group time for the given clock readings. A leader stamps entries with it; on a follower it is an estimate. */
 export function groupTime(core: Core, now: number, wall: number): number {
-  const ran = ranTo(core.pace, now);
-  const time = core.role === 'leader' ? Math.max(ran, now + majorityAhead(core, wall - now)) : ran;
+  const ran = extrapolateTime(core.timeReference, now);
+  const time = core.role === 'leader' ? Math.max(ran, now + majorityClockOffset(core, wall - now)) : ran;
   return Math.max(core.lastStamp, Math.floor(time));
 }
 
-function majorityAhead({ clocks, log, options }: Core, own: number): number {
+function majorityClockOffset({ clocks, log, options }: Core, own: number): number {
   const { configuration } = log;
   const known = clocks.majority;
   if (known !== null && known.of === configuration && Math.abs(known.own - own) < 1) return known.ahead;
@@ -100,7 +100,7 @@ export function isAgreed({ clocks, log }: Core): boolean {
  * Called by the leader once per heartbeat round. Makes the current group time a lower bound for all later group times, whatever the
  * clocks report later.
  */
-export function keepTime(core: Core): void {
+export function advanceTimeReference(core: Core): void {
   if (!isAgreed(core)) return;
   core.clocks.announcedAt = core.now;
   noteTime(core, groupTime(core, core.now, core.wall));
@@ -117,16 +117,16 @@ export function clockJumped({ clocks, now, wall }: Core): boolean {
  * Returns true if a heartbeat round is due just to fetch the peers' clocks. They can move group time if this node's clock is ahead of it,
  * and calendar time if this node's clock is behind.
  */
-export function asksClocks(core: Core): boolean {
+export function isClockRequestDue(core: Core): boolean {
   const { clocks, now, wall } = core;
-  if (now < clocks.askedAt + ASK_EVERY_MS) return false;
+  if (now < clocks.askedAt + CLOCK_REQUEST_INTERVAL_MS) return false;
   const aheadMs = wall - groupTime(core, now, wall);
-  if ((core.options.hasCalendar ? Math.abs(aheadMs) : aheadMs) < FAR_MS) return false;
+  if ((core.options.hasCalendar ? Math.abs(aheadMs) : aheadMs) < CLOCK_SKEW_THRESHOLD_MS) return false;
   clocks.askedAt = now;
   return true;
 }
 
 /** Returns true if {@link groupTime} is based on recent information. */
 export function knowsTime({ role, clocks }: Core, now: number): boolean {
-  return role === 'leader' || now < clocks.announcedAt + KNOWN_MS;
+  return role === 'leader' || now < clocks.announcedAt + LEADER_TIME_TTL_MS;
 }

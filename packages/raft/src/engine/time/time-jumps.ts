@@ -25,7 +25,7 @@ const MAX_RATE = 1 + 1 / 64;
 const SLACK_MS = 4;
 export const JUMP_BYTES = 8;
 
-function ceilingOf({ stampCeiling: { time, at }, now }: Core): number {
+function maxStampWithoutJump({ stampCeiling: { time, at }, now }: Core): number {
   return time + (now - at) * MAX_RATE;
 }
 
@@ -33,7 +33,7 @@ function ceilingOf({ stampCeiling: { time, at }, now }: Core): number {
 export function noteLastStamp(core: Core, stamp: number): void {
   // A leader has already checked its own timestamps against `stampCeiling`, so the new ceiling keeps only the slack that those
   // timestamps left unused.
-  const time = core.role === 'leader' ? Math.min(ceilingOf(core), stamp + SLACK_MS) : stamp;
+  const time = core.role === 'leader' ? Math.min(maxStampWithoutJump(core), stamp + SLACK_MS) : stamp;
   core.stampCeiling = { time, at: core.now };
 }
 
@@ -41,25 +41,25 @@ export function noteLastStamp(core: Core, stamp: number): void {
  * Called at each election that this node wins. If every lease holder stopped with this node, the time that the node was down counts against
  * their leases, and is not logged as a jump. That holds only at the first election, because later holders may still be running.
  */
-export function excuseDowntime(core: Core): void {
+export function allowUnloggedDowntime(core: Core): void {
   if (
     /* mark: leases-are-orphaned */ core.leasesAreOrphaned &&
     membersOf(core.log.configuration).length === 1
   )
-    excuseJump(core, groupTime(core, core.now, core.wall));
+    allowUnloggedJump(core, groupTime(core, core.now, core.wall));
   core.leasesAreOrphaned = false;
 }
 
 /** Lets the next entry have this timestamp without logging a time jump. */
-function excuseJump(core: Core, stamp: number): void {
+function allowUnloggedJump(core: Core, stamp: number): void {
   core.stampCeiling = { time: stamp + SLACK_MS, at: core.now };
 }
 
 /** Leader only: returns the tick entry that must precede an entry with this timestamp, or null if group time has not jumped. */
 export function tickForTimeJump(core: Core, stamp: number): Entry | null {
-  const ceiling = ceilingOf(core);
+  const ceiling = maxStampWithoutJump(core);
   if (stamp <= ceiling) return null;
-  excuseJump(core, stamp);
+  allowUnloggedJump(core, stamp);
   // The genesis entry has no timestamp, and no lease exists before the first entry that has one.
   if (!core.options.logsTimeJumps || core.lastStamp === 0) return null;
   const payload = new Uint8Array(JUMP_BYTES);
@@ -69,7 +69,7 @@ export function tickForTimeJump(core: Core, stamp: number): Entry | null {
 }
 
 /** Returns the jump that a tick's payload records, in milliseconds; 0 for an ordinary tick. */
-export function jumpIn(payload: Uint8Array): number {
+export function decodeTimeJump(payload: Uint8Array): number {
   if (payload.length < JUMP_BYTES) return 0;
   return readSafeInteger(new DataView(payload.buffer, payload.byteOffset), 0);
 }

@@ -21,7 +21,7 @@ export const framer = new Framer(toClusterId('c'.repeat(32)), simHasher);
 export const foreignFramer = new Framer(toClusterId('e'.repeat(32)), simHasher);
 
 /** Returns entries `first`, `first + 1`, … with the given terms. */
-export function entriesOf(first: number, terms: readonly number[], by: Framer = framer): Entry[] {
+export function createEntries(first: number, terms: readonly number[], by: Framer = framer): Entry[] {
   return terms.flatMap((term, i) =>
     by.seal(
       [{ kind: EntryKind.empty, payload: new Uint8Array(0) }],
@@ -38,10 +38,10 @@ export class FakeLog implements LogView {
   entries: Entry[];
   readonly reads: (() => void)[] = [];
   /** The byte limit of the last read. */
-  asked = 0;
+  lastReadLimit = 0;
 
   constructor(terms: readonly number[]) {
-    this.entries = entriesOf(1, terms);
+    this.entries = createEntries(1, terms);
   }
 
   get last(): Cursor {
@@ -58,7 +58,7 @@ export class FakeLog implements LogView {
   }
 
   read(first: Index, last: Index, maxBytes: number, done: StoreCallback<readonly Entry[]>): void {
-    this.asked = maxBytes;
+    this.lastReadLimit = maxBytes;
     this.reads.push(() => done(null, this.entries.slice(first - 1, last)));
   }
 }
@@ -73,7 +73,7 @@ export class FakeEngineSession implements EngineSession {
   durable: Cursor;
   /** The terms of the committed entries, from index 1. */
   readonly terms: readonly number[];
-  over = false;
+  isEnded = false;
   anchor: Anchor | null = null;
   mustInstall = false;
   keptBytes = 0;
@@ -108,18 +108,18 @@ export class FakeEngineSession implements EngineSession {
   get view(): SessionView {
     const { epoch, position, ceiling, verified: end, anchor, mustInstall, keptBytes } = this;
     const termAt = (index: Index): Term | undefined => this.termAt(index);
-    const rest = { anchor, mustInstall, keptBytes, lacks: true };
+    const rest = { anchor, mustInstall, keptBytes, lacksEntries: true };
     return { epoch, position, ceiling, end, termAt, ...rest };
   }
 
   progressed(): void {}
 
   isDurable(index: Index): boolean {
-    return !this.over && index <= this.durable.index;
+    return !this.isEnded && index <= this.durable.index;
   }
 
   append(entries: readonly Entry[]): string | null {
-    if (this.over) return `session ${this.epoch} is over`;
+    if (this.isEnded) return `session ${this.epoch} is over`;
     const [first] = entries;
     if (first?.index !== this.verified.index + 1)
       return `${first?.index} does not follow ${this.verified.index}`;
@@ -131,19 +131,19 @@ export class FakeEngineSession implements EngineSession {
     return null;
   }
 
-  expect(): null {
+  beginEarlyLoad(): null {
     return null;
   }
 
   install(anchor: Anchor, done: (error: SmaltiError | null) => void, progressed: () => void): string | null {
-    if (this.over) return `session ${this.epoch} is over`;
+    if (this.isEnded) return `session ${this.epoch} is over`;
     if (anchor.root !== this.anchor?.root) return `no leader has announced ${anchor.root}`;
     this.installs.push({ anchor, done, progressed });
     return null;
   }
 
   /** Completes the oldest install. */
-  installed(error: SmaltiError | null = null): void {
+  completeInstall(error: SmaltiError | null = null): void {
     const install = this.installs.shift();
     if (install === undefined) throw new Error('nothing is being installed');
     if (error === null) {
@@ -154,7 +154,7 @@ export class FakeEngineSession implements EngineSession {
   }
 
   /** Completes the oldest write. */
-  written(): void {
+  completeWrite(): void {
     const end = this.#writes.shift();
     if (end === undefined) throw new Error('nothing is being written');
     this.durable = end;
@@ -166,19 +166,19 @@ export class FakeEngineSession implements EngineSession {
   }
 
   setCommitted(at: Cursor): string | null {
-    if (this.over) return `session ${this.epoch} is over`;
+    if (this.isEnded) return `session ${this.epoch} is over`;
     if (at.index > this.durable.index) return `${at.index} is not durable`;
     this.commits.push(at);
     return null;
   }
 
   finish(at: Cursor): string | null {
-    if (this.over) return `session ${this.epoch} is over`;
+    if (this.isEnded) return `session ${this.epoch} is over`;
     if (at.index !== this.durable.index || at.term !== this.durable.term) {
       return `the log ends at ${this.durable.index}`;
     }
     if (at.index < this.position.index) return `${this.position.index} has to be reached`;
-    this.over = true;
+    this.isEnded = true;
     return null;
   }
 }

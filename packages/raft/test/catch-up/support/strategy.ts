@@ -36,7 +36,7 @@ export interface Script {
 const DESCRIPTOR = { version: '1.0.0', contract: 'state-sync', contractVersion: 1 } as const;
 
 /** Encodes messages as `1:hello`. Each includes the version, so that a version mix-up is detected. */
-export function messages(version: number): Codec<string> {
+export function versionedCodec(version: number): Codec<string> {
   return {
     encode: (text) => textCodec.encode(`${version}:${text}`),
     decode: (bytes) => {
@@ -48,7 +48,7 @@ export function messages(version: number): Codec<string> {
 }
 
 /** A strategy that follows its script, records every call and detects overlapping calls. */
-export class Scripted implements StateSync<Machine, string> {
+export class ScriptedStrategy implements StateSync<Machine, string> {
   readonly descriptor;
   readonly name: string;
   readonly wireVersions;
@@ -73,14 +73,14 @@ export class Scripted implements StateSync<Machine, string> {
 
   messages(version: number): Codec<string> {
     this.calls.push(`messages ${version}`);
-    return messages(version);
+    return versionedCodec(version);
   }
 
   createProvider(cx: SyncContext<Machine, string>): Provider {
     this.providerCx = cx as ProviderCx;
     return this.#call('createProvider', () => {
       this.#script.createProvider?.(cx);
-      return this.#watched('provider', { receive: () => false, ...this.#script.provider });
+      return this.#recordCalls('provider', { receive: () => false, ...this.#script.provider });
     });
   }
 
@@ -94,7 +94,7 @@ export class Scripted implements StateSync<Machine, string> {
         close: () => {},
         ...this.#script.session,
       };
-      return this.#watched(`session ${number}`, session);
+      return this.#recordCalls(`session ${number}`, session);
     });
   }
 
@@ -109,7 +109,7 @@ export class Scripted implements StateSync<Machine, string> {
     return cx;
   }
 
-  #watched<T extends object>(who: string, target: T): T {
+  #recordCalls<T extends object>(who: string, target: T): T {
     const watched: Record<string, unknown> = {};
     for (const [key, method] of Object.entries(target)) {
       const run = method as (...args: unknown[]) => unknown;

@@ -49,7 +49,7 @@ export class World {
   readonly sim = new Simulation({ seed: 5 });
   readonly log: FakeLog;
   readonly host: SyncHost;
-  readonly lines: { readonly level: string; readonly text: string; readonly fields: LogFields }[] = [];
+  readonly logLines: { readonly level: string; readonly text: string; readonly fields: LogFields }[] = [];
   readonly sent: { readonly to: PeerId; readonly envelope: SyncEnvelope }[] = [];
   readonly offers: { readonly to: PeerId; readonly offers: readonly SyncOffer[]; readonly ask: boolean }[] =
     [];
@@ -60,7 +60,7 @@ export class World {
   diverged = false;
   leader: PeerId | null = peer('n2');
   /** False while the bulk lanes are full. */
-  room = true;
+  hasCapacity = true;
   turns = 0;
   #bonds: PeerId[] = [];
   #turnDue = false;
@@ -76,7 +76,7 @@ export class World {
       machine: options.machine ?? noopMachine(),
       log: this.log,
       snapshots: null,
-      cutsLog: true,
+      compactsLog: true,
       machineVersion: () => 3,
       framer,
       localId: peer('n1'),
@@ -93,7 +93,7 @@ export class World {
       isMember: (id) => id !== 'stranger',
       bonds: () => this.#bonds.map(identity),
       send: (to, envelope) => {
-        if (!this.room || !this.#bonds.includes(to)) return false;
+        if (!this.hasCapacity || !this.#bonds.includes(to)) return false;
         this.sent.push({ to, envelope });
         return true;
       },
@@ -143,8 +143,8 @@ export class World {
     return engineSession;
   }
 
-  texts(level: string): readonly string[] {
-    return this.lines.filter((line) => line.level === level).map(({ text }) => text);
+  logTexts(level: string): readonly string[] {
+    return this.logLines.filter((line) => line.level === level).map(({ text }) => text);
   }
 
   #wake(): void {
@@ -159,7 +159,7 @@ export class World {
     const line =
       (level: string) =>
       (text: string, more: LogFields = {}): void => {
-        this.lines.push({ level, text, fields: { ...fields, ...more } });
+        this.logLines.push({ level, text, fields: { ...fields, ...more } });
       };
     return {
       debug: line('debug'),
@@ -172,7 +172,7 @@ export class World {
 }
 
 /** Returns the code of the error that `work` throws. */
-export function codeOf(work: () => unknown): string {
+export function catchErrorCode(work: () => unknown): string {
   try {
     work();
   } catch (error) {
@@ -182,7 +182,7 @@ export function codeOf(work: () => unknown): string {
 }
 
 /** Returns the message of the error that `work` throws. */
-export function textOf(work: () => unknown): string {
+export function catchErrorMessage(work: () => unknown): string {
   try {
     work();
   } catch (error) {

@@ -25,14 +25,14 @@ import {
 import { type SimNode, Simulation } from '@smalti/simulator';
 import { MemorySnapshotStore } from '@smalti/storage-memory';
 import type { GroupMessage } from '@smalti/wire';
-import { type CheckpointOptions, checkpointsOf } from '../../../src/api/checkpoint-options.ts';
+import { type CheckpointOptions, resolveCheckpointOptions } from '../../../src/api/checkpoint-options.ts';
 import type { CheckpointEvent } from '../../../src/api/checkpoints.ts';
-import type { Captured } from '../../../src/checkpoints/capture.ts';
+import type { CapturedState } from '../../../src/checkpoints/capture.ts';
 import { Checkpointer } from '../../../src/checkpoints/checkpointer.ts';
 import type { CheckpointStart } from '../../../src/checkpoints/checkpoints-in-log.ts';
-import { BLANK, type Consensus } from '../../../src/context/context.ts';
-import { Reports } from '../../../src/members/member-reports.ts';
-import { configuration, framer, key, namesOf } from '../../engine/support/members.ts';
+import { type Consensus, UNINITIALIZED_CONSENSUS } from '../../../src/context/context.ts';
+import { MemberReports } from '../../../src/members/member-reports.ts';
+import { configuration, framer, key, nodeNames } from '../../engine/support/members.ts';
 
 const CLUSTER = toClusterId('c'.repeat(32));
 const GROUP = toGroupId('d'.repeat(64));
@@ -42,7 +42,7 @@ export const REPEAT_MS = 200;
 
 const text = new TextEncoder();
 
-function itemOf(key: string, value: string): SnapshotItem {
+function createItem(key: string, value: string): SnapshotItem {
   return { key: text.encode(key), value: text.encode(value) };
 }
 
@@ -52,7 +52,7 @@ export class CheckpointerNode {
   readonly key: MemberKey;
   readonly node: SimNode;
   readonly store: MemorySnapshotStore;
-  readonly news: CheckpointEvent[] = [];
+  readonly events: CheckpointEvent[] = [];
   readonly notes: string[] = [];
   readonly announced: Anchor[] = [];
   readonly prunedTo: Index[] = [];
@@ -62,25 +62,25 @@ export class CheckpointerNode {
   handedOver = 0;
   failure: SmaltiError | null = null;
   captures = 0;
-  alive = 0;
+  openSnapshots = 0;
   /** The index up to which the node does not need its log. If null, the node answers as the log-replay strategy would. */
-  safe: Index | null = null;
+  safeToPrune: Index | null = null;
   /** Extra data that makes this node's state differ from the others'. */
-  odd = '';
+  divergentData = '';
   /** The checkpoint format version that the node claims to write. */
   format = CHECKPOINT_VERSION;
   /** False if the node does not write the state snapshot taken at a checkpoint marker entry. */
-  writes = true;
+  writesCheckpoints = true;
   /** Bytes of padding added to each state snapshot. */
-  ballast = 0;
+  paddingBytes = 0;
   /** Whether the log survives a restart; checkpoints never do. Takes effect at the next start. */
-  logLasts = false;
+  isLogDurable = false;
   applied: Cursor = ORIGIN;
   #connected = true;
   /** While false, the node does not apply entries automatically. */
   applies = true;
   checkpointer: Checkpointer;
-  reports!: Reports;
+  reports!: MemberReports;
   readonly #world: CheckpointerWorld;
   #commands: SnapshotItem[] = [];
   #due = false;
@@ -105,24 +105,24 @@ export class CheckpointerNode {
       consensus: this.#consensus(),
       applied: () => this.applied,
       propose: (drafts: readonly EntryDraft[]) => (world.leader === this ? world.append(drafts) : null),
-      send: (to: MemberKey, body: GroupMessage) => world.carry(this, to, body),
+      send: (to: MemberKey, body: GroupMessage) => world.deliver(this, to, body),
       note: (_: string, output: string) => this.notes.push(output),
       fail: (error: SmaltiError) => {
         this.failure = error;
       },
       wake: () => this.wake(),
     };
-    this.reports = new Reports(context, REPEAT_MS);
+    this.reports = new MemberReports(context, REPEAT_MS);
     this.checkpointer = new Checkpointer({
       context,
-      options: checkpointsOf({ ...options, store: this.store }, { durable: this.logLasts }),
+      options: resolveCheckpointOptions({ ...options, store: this.store }, { durable: this.isLogDurable }),
       log: {
         bytes: 0,
         base: ORIGIN,
       },
       driver: {
         step: () => {},
-        announce: (anchor) => this.announced.push(anchor),
+        announceCheckpoint: (anchor) => this.announced.push(anchor),
         prune: (through, done) => {
           this.prunedTo.push(through);
           scheduler.nextTurn(() => done(null));
@@ -135,9 +135,9 @@ export class CheckpointerNode {
       skipsInLog: { skipsAcross: () => false, newestAgreed: null },
       reports: this.reports,
       start,
-      about: () => ({ machine: 1, failed: null }),
+      machineReport: () => ({ machine: 1, failed: null }),
       capture: (marker, entry) => {
-        if (!this.writes) throw new Error('it is not what this node writes');
+        if (!this.writesCheckpoints) throw new Error('it is not what this node writes');
         return this.#capture(marker, entry);
       },
       repair: {
@@ -146,11 +146,11 @@ export class CheckpointerNode {
         hasPeers: () => true,
         sync: () => null,
       },
-      safeToPrune: () => this.safe,
+      safeToPrune: () => this.safeToPrune,
       quarantine: (why) => {
         this.quarantined = why?.at ?? null;
       },
-      emit: (news) => this.news.push(news),
+      emit: (event) => this.events.push(event),
     });
     for (const other of world.nodes) if (other !== this) this.#bond(other);
     this.wake();
@@ -160,7 +160,7 @@ export class CheckpointerNode {
   #consensus(): Consensus {
     const [node, world] = [this, this.#world];
     return {
-      ...BLANK,
+      ...UNINITIALIZED_CONSENSUS,
       get leads() {
         return world.leader === node;
       },
@@ -223,16 +223,20 @@ export class CheckpointerNode {
     this.applied = { index: entry.index, term: entry.term };
     if (entry.kind === EntryKind.command)
       this.#commands.push({ key: keyOfIndex(entry.index), value: payloadOf(entry) });
-    this.checkpointer.passed(entry);
+    this.checkpointer.onEntryApplied(entry);
   }
 
-  #capture(marker: Marker, { stamp }: Entry): Captured {
+  #capture(marker: Marker, { stamp }: Entry): CapturedState {
     this.captures += 1;
-    this.alive += 1;
-    const ballast = Array.from({ length: Math.ceil(this.ballast / 1024) }, (_, i) =>
-      itemOf(`x${String(i).padStart(8, '0')}`, `${i}`.padEnd(1014, '.')),
+    this.openSnapshots += 1;
+    const ballast = Array.from({ length: Math.ceil(this.paddingBytes / 1024) }, (_, i) =>
+      createItem(`x${String(i).padStart(8, '0')}`, `${i}`.padEnd(1014, '.')),
     );
-    const items = [...this.#commands, ...ballast, ...(this.odd === '' ? [] : [itemOf('zz', this.odd)])];
+    const items = [
+      ...this.#commands,
+      ...ballast,
+      ...(this.divergentData === '' ? [] : [createItem('zz', this.divergentData)]),
+    ];
     const at = this.applied;
     const source = itemSource(items);
     return {
@@ -251,7 +255,7 @@ export class CheckpointerNode {
         hasher: this.node.ports.hasher,
       },
       release: () => {
-        this.alive -= 1;
+        this.openSnapshots -= 1;
       },
     };
   }
@@ -271,13 +275,13 @@ export class CheckpointerWorld {
   leader: CheckpointerNode | null = null;
   term = 1 as Term;
   /** While true, reports of checkpoint root hashes are lost. */
-  loses = false;
+  dropsReports = false;
   /** While true, nodes apply entries automatically as the log grows. */
-  follows = true;
+  autoApplies = true;
 
-  constructor(of: number | Configuration, options: Partial<CheckpointOptions> = {}, names = namesOf(5)) {
-    const configured = typeof of === 'number' ? configuration(namesOf(of)) : of;
-    const wanted = typeof of === 'number' ? namesOf(of) : names;
+  constructor(of: number | Configuration, options: Partial<CheckpointOptions> = {}, names = nodeNames(5)) {
+    const configured = typeof of === 'number' ? configuration(nodeNames(of)) : of;
+    const wanted = typeof of === 'number' ? nodeNames(of) : names;
     for (const name of wanted) this.nodes.push(new CheckpointerNode(this, name, options));
     const payload = encodeGenesis({
       cluster: CLUSTER,
@@ -325,17 +329,17 @@ export class CheckpointerWorld {
     this.log.push(...entries);
     for (const node of this.nodes) {
       this.sim.schedule(HOP_MS, 'apply', () => {
-        if (this.follows && node.connected && node.applies) node.advance();
+        if (this.autoApplies && node.connected && node.applies) node.advance();
       });
     }
     return entries;
   }
 
-  carry(from: CheckpointerNode, to: MemberKey, body: GroupMessage): boolean {
+  deliver(from: CheckpointerNode, to: MemberKey, body: GroupMessage): boolean {
     from.sent.push(body);
     const receiver = this.nodes.find((node) => node.key === to);
     if (receiver === undefined || body.type !== 'checkpoint-report') return false;
-    if (this.loses && body.cut !== null) return true;
+    if (this.dropsReports && body.cut !== null) return true;
     this.sim.schedule(HOP_MS, 'report', () => {
       if (from.connected && receiver.connected) {
         receiver.reports.received(from.key, { ...body, format: from.format });

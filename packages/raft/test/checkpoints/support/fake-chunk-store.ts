@@ -11,7 +11,7 @@ import {
   type SnapshotStore,
   sameCursor,
 } from '@smalti/core';
-import type { Captured } from '../../../src/checkpoints/capture.ts';
+import type { CapturedState } from '../../../src/checkpoints/capture.ts';
 import { GROUP } from '../../machine/support/applier-harness.ts';
 
 /** A minimal in-memory snapshot store for a replica. It records requests and can inject failures. */
@@ -76,13 +76,16 @@ export class FakeChunkStore implements SnapshotStore {
   }
 
   /** Splits the state snapshot into chunks and stores them. Commits the manifest unless `manifest` is null. */
-  keep(captured: Captured, manifest: { readonly agreed: boolean } | null = { agreed: true }): Anchor {
-    const cutter = new CheckpointCutter(captured.checkpoint);
-    while (cutter.result === null) {
-      for (const { name, bytes } of cutter.step(64 * 1024)) this.chunks.set(name, bytes);
+  storeCheckpoint(
+    captured: CapturedState,
+    manifest: { readonly agreed: boolean } | null = { agreed: true },
+  ): Anchor {
+    const chunker = new CheckpointCutter(captured.checkpoint);
+    while (chunker.result === null) {
+      for (const { name, bytes } of chunker.step(64 * 1024)) this.chunks.set(name, bytes);
     }
     captured.release();
-    const { name: root, bytes } = cutter.result;
+    const { name: root, bytes } = chunker.result;
     const anchor = { at: captured.at, root };
     if (manifest !== null) this.list.push({ anchor: captured.at, root, format: 1, bytes, ...manifest });
     return anchor;

@@ -1,7 +1,7 @@
 import type { Anchor, SmaltiError, StoreCallback } from '@smalti/core';
 import { run } from '@smalti/core/steps';
 import { CheckpointReader } from '../../../src/checkpoints/checkpoint-reader.ts';
-import { type LoadDeps, type Loaded, loadSteps } from '../../../src/checkpoints/load.ts';
+import { type LoadDeps, type LoadedCheckpoint, loadSteps } from '../../../src/checkpoints/load.ts';
 
 /** A load in progress. */
 export interface Loading {
@@ -10,7 +10,11 @@ export interface Loading {
 }
 
 /** Reads a checkpoint as restarts and installs do. */
-export function loadCheckpoint(deps: LoadDeps, anchor: Anchor, done: StoreCallback<Loaded | null>): Loading {
+export function loadCheckpoint(
+  deps: LoadDeps,
+  anchor: Anchor,
+  done: StoreCallback<LoadedCheckpoint | null>,
+): Loading {
   let over = false;
   const reader = new CheckpointReader(deps, anchor, () => over);
   run(loadSteps(reader, anchor, deps.machine), (error, loaded) => {

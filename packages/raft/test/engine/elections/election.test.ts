@@ -2,7 +2,15 @@ import type { Term } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import type { Message } from '../../../src/engine/messages.ts';
 import { Cluster } from '../support/cluster.ts';
-import { append, at, Bench, heartbeat, messages, persists, to } from '../support/engine-harness.ts';
+import {
+  append,
+  at,
+  EngineHarness,
+  heartbeat,
+  messages,
+  messagesTo,
+  persists,
+} from '../support/engine-harness.ts';
 import { hardState, key, TIMING } from '../support/members.ts';
 
 const term = (value: number): Term => value as Term;
@@ -22,30 +30,30 @@ const preReply = (of: number, granted = true): Message => {
 
 describe('elections (Raft §5.1, §5.2)', () => {
   it('begin as followers, and campaign when no leader is heard for an election timeout', () => {
-    const bench = new Bench();
-    expect(bench.engine.role).toBe('follower');
-    const due = bench.engine.nextDeadline();
+    const harness = new EngineHarness();
+    expect(harness.engine.role).toBe('follower');
+    const due = harness.engine.nextDeadline();
     expect(due).toBeGreaterThanOrEqual(TIMING.electionMinMs);
     expect(due).toBeLessThan(TIMING.electionMaxMs);
-    bench.tick();
-    expect(bench.engine.role).toBe('pre-candidate');
+    harness.tick();
+    expect(harness.engine.role).toBe('pre-candidate');
   });
 
   it('are postponed by a live leader', () => {
-    const bench = new Bench();
+    const harness = new EngineHarness();
     for (let i = 0; i < 50; i++) {
-      bench.now += TIMING.heartbeatMs;
-      bench.hear('b', i % 2 === 0 ? heartbeat(2) : append(2, at(1, 1), []));
-      expect(bench.engine.role).toBe('follower');
+      harness.now += TIMING.heartbeatMs;
+      harness.receive('b', i % 2 === 0 ? heartbeat(2) : append(2, at(1, 1), []));
+      expect(harness.engine.role).toBe('follower');
     }
   });
 
   it('pick a new random timeout each time', () => {
-    const bench = new Bench({ voters: ['a', 'b', 'c'] });
+    const harness = new EngineHarness({ voters: ['a', 'b', 'c'] });
     const waits = new Set<number>();
     for (let i = 0; i < 20; i++) {
-      bench.tick();
-      waits.add(bench.engine.nextDeadline() - bench.now);
+      harness.tick();
+      waits.add(harness.engine.nextDeadline() - harness.now);
     }
     expect(waits.size).toBe(20);
   });
@@ -56,43 +64,43 @@ describe('elections (Raft §5.1, §5.2)', () => {
       [['a', 'b', 'c', 'd'], 2],
       [['a', 'b', 'c', 'd', 'e'], 2],
     ] as const) {
-      const bench = new Bench({ voters });
-      bench.tick();
-      for (const from of voters.slice(1)) bench.hear(from, preReply(2));
-      bench.sync();
+      const harness = new EngineHarness({ voters });
+      harness.tick();
+      for (const from of voters.slice(1)) harness.receive(from, preReply(2));
+      harness.completeAllWrites();
       for (const [i, from] of voters.slice(1).entries()) {
-        expect(bench.engine.role).toBe(i >= needed ? 'leader' : 'candidate');
-        bench.hear(from, reply(2), 'slow');
-        bench.hear(from, reply(2), 'slow');
+        expect(harness.engine.role).toBe(i >= needed ? 'leader' : 'candidate');
+        harness.receive(from, reply(2), 'slow');
+        harness.receive(from, reply(2), 'slow');
       }
     }
   });
 
   it('end on a message from a leader of the term, or with a higher term', () => {
     for (const message of [append(2, at(1, 1), []), heartbeat(2), heartbeat(3), vote(3), reply(9, false)]) {
-      const bench = new Bench();
-      bench.tick();
-      bench.hear('b', preReply(2));
-      expect(bench.engine.view).toMatchObject({ role: 'candidate', term: 2 });
-      bench.hear('c', message);
-      expect(bench.engine.view).toMatchObject({ role: 'follower', term: message.term });
+      const harness = new EngineHarness();
+      harness.tick();
+      harness.receive('b', preReply(2));
+      expect(harness.engine.view).toMatchObject({ role: 'candidate', term: 2 });
+      harness.receive('c', message);
+      expect(harness.engine.view).toMatchObject({ role: 'follower', term: message.term });
     }
   });
 
   it('make a leader step down when it sees a higher term', () => {
-    const bench = new Bench();
-    bench.lead();
-    bench.hear('b', { type: 'append-reply', term: term(5), match: 0, refused: null } as Message);
-    expect(bench.engine.view).toMatchObject({ role: 'follower', term: 5, leader: null });
+    const harness = new EngineHarness();
+    harness.winElection();
+    harness.receive('b', { type: 'append-reply', term: term(5), match: 0, refused: null } as Message);
+    expect(harness.engine.view).toMatchObject({ role: 'follower', term: 5, leader: null });
   });
 
   it('grant one vote per term, first come first served, and repeat that vote', () => {
-    const bench = new Bench();
-    expect(messages(bench.hear('b', vote(2)))).toContainEqual(reply(2, true));
-    expect(messages(bench.hear('c', vote(2)))).toContainEqual(reply(2, false));
-    expect(messages(bench.hear('b', vote(2)))).toContainEqual(reply(2, true));
-    expect(messages(bench.hear('c', vote(3)))).toContainEqual(reply(3, true));
-    expect(messages(bench.hear('b', vote(2)))).toContainEqual(reply(3, false));
+    const harness = new EngineHarness();
+    expect(messages(harness.receive('b', vote(2)))).toContainEqual(reply(2, true));
+    expect(messages(harness.receive('c', vote(2)))).toContainEqual(reply(2, false));
+    expect(messages(harness.receive('b', vote(2)))).toContainEqual(reply(2, true));
+    expect(messages(harness.receive('c', vote(3)))).toContainEqual(reply(3, true));
+    expect(messages(harness.receive('b', vote(2)))).toContainEqual(reply(3, false));
   });
 
   it('refuse candidates whose log is behind (Raft §5.4.1)', () => {
@@ -103,34 +111,34 @@ describe('elections (Raft §5.1, §5.2)', () => {
       [at(2, 3), false],
       [at(9, 2), false],
     ] as const) {
-      const bench = new Bench({ log: [2, 3], term: 4 });
-      expect(messages(bench.hear('b', vote(5, last)))).toContainEqual(reply(5, granted));
-      const asked = new Bench({ log: [2, 3], term: 4 });
-      expect(messages(asked.hear('b', preVote(5, last)))[0]).toMatchObject({ granted });
+      const harness = new EngineHarness({ log: [2, 3], term: 4 });
+      expect(messages(harness.receive('b', vote(5, last)))).toContainEqual(reply(5, granted));
+      const asked = new EngineHarness({ log: [2, 3], term: 4 });
+      expect(messages(asked.receive('b', preVote(5, last)))[0]).toMatchObject({ granted });
     }
   });
 
   it('H5: store a vote before it is sent, and a candidate’s own before it is counted', () => {
-    const bench = new Bench();
-    const received = bench.hear('b', vote(2), 'slow');
+    const harness = new EngineHarness();
+    const received = harness.receive('b', vote(2), 'slow');
     expect(messages(received)).toEqual([]);
     expect(persists(received)[0]?.hardState).toMatchObject({ term: 2, vote: key('b') });
-    expect(messages(bench.complete())).toEqual([reply(2)]);
+    expect(messages(harness.completeWrite())).toEqual([reply(2)]);
 
-    const single = new Bench({ voters: ['a'] });
+    const single = new EngineHarness({ voters: ['a'] });
     const tick = single.tick();
     expect(persists(tick)[0]?.hardState).toMatchObject({ term: 2, vote: key('a') });
     expect(single.engine.role).toBe('candidate');
-    single.complete();
+    single.completeWrite();
     expect(single.engine.role).toBe('leader');
   });
 
   it('H5: remember a vote across a restart, and refuse another one in that term', () => {
     const cluster = new Cluster();
-    cluster.tell('c', 'b', vote(2));
+    cluster.deliver('c', 'b', vote(2));
     cluster.run(5);
     cluster.restart('c');
-    cluster.tell('c', 'a', vote(2));
+    cluster.deliver('c', 'a', vote(2));
     cluster.run(5);
     const reported = cluster.sent.filter(({ message }) => message.type === 'vote-reply');
     expect(
@@ -144,23 +152,23 @@ describe('elections (Raft §5.1, §5.2)', () => {
   it('H5: forget a vote that a crash lost, since it was never sent', () => {
     const cluster = new Cluster();
     cluster.node('c').disk.held = true;
-    cluster.tell('c', 'b', vote(2));
+    cluster.deliver('c', 'b', vote(2));
     cluster.run(5);
     cluster.restart('c');
     cluster.release('c');
-    cluster.tell('c', 'a', vote(2));
+    cluster.deliver('c', 'a', vote(2));
     cluster.run(5);
     expect(cluster.sent.filter(({ message }) => message.type === 'vote-reply')).toMatchObject([{ to: 'a' }]);
   });
 
   it('H5: count no vote of a node that came back under its old id without its disk', () => {
-    const bench = new Bench();
-    bench.tick();
-    bench.step({ type: 'message', from: key('b', 1), message: preReply(2) });
-    expect(bench.engine.role).toBe('pre-candidate');
-    bench.hear('c', preReply(2));
-    bench.step({ type: 'message', from: key('b', 1), message: reply(2) });
-    expect(bench.engine.role).toBe('candidate');
+    const harness = new EngineHarness();
+    harness.tick();
+    harness.step({ type: 'message', from: key('b', 1), message: preReply(2) });
+    expect(harness.engine.role).toBe('pre-candidate');
+    harness.receive('c', preReply(2));
+    harness.step({ type: 'message', from: key('b', 1), message: reply(2) });
+    expect(harness.engine.role).toBe('candidate');
   });
 
   it('H2: succeed only on the side of a partition that has a majority of the configuration', () => {
@@ -168,9 +176,9 @@ describe('elections (Raft §5.1, §5.2)', () => {
     cluster.elect('a');
     cluster.partition(['a', 'b'], ['c', 'd', 'e']);
     cluster.run(10 * TIMING.electionMaxMs);
-    expect(cluster.up.filter(({ engine }) => engine.role === 'leader').map(({ name }) => name)).toHaveLength(
-      1,
-    );
+    expect(
+      cluster.liveNodes.filter(({ engine }) => engine.role === 'leader').map(({ name }) => name),
+    ).toHaveLength(1);
     expect(['c', 'd', 'e']).toContain(cluster.leader?.name);
     cluster.propose('a', 'lost');
     cluster.run(50);
@@ -183,7 +191,7 @@ describe('elections (Raft §5.1, §5.2)', () => {
     cluster.cut('a', 'b');
     cluster.cut('b', 'a');
     cluster.run(20 * TIMING.electionMaxMs);
-    expect(cluster.up.filter(({ engine }) => engine.role === 'leader')).toHaveLength(1);
+    expect(cluster.liveNodes.filter(({ engine }) => engine.role === 'leader')).toHaveLength(1);
     cluster.propose('a', 'x');
     cluster.run(50);
     expect(cluster.node('c').engine.commit).toBe(cluster.node('a').engine.commit);
@@ -202,37 +210,37 @@ describe('elections (Raft §5.1, §5.2)', () => {
     cluster.heal();
     cluster.run(5 * TIMING.electionMaxMs);
     expect(cluster.leader?.name).toBe('a');
-    for (const node of cluster.up) expect(node.engine.view.term).toBe(2);
+    for (const node of cluster.liveNodes) expect(node.engine.view.term).toBe(2);
   });
 
   it('H21: ignore a candidate while a leader is active', () => {
-    const bench = new Bench();
-    bench.hear('b', heartbeat(2));
-    expect(bench.hear('c', vote(3, at(9, 2)))).toEqual([]);
-    expect(messages(bench.hear('c', preVote(3, at(9, 2))))[0]).toMatchObject({ granted: false });
-    bench.now += TIMING.electionMinMs;
-    expect(messages(bench.hear('c', preVote(3, at(9, 2))))[0]).toMatchObject({ granted: true });
-    expect(bench.engine.view.term).toBe(2);
+    const harness = new EngineHarness();
+    harness.receive('b', heartbeat(2));
+    expect(harness.receive('c', vote(3, at(9, 2)))).toEqual([]);
+    expect(messages(harness.receive('c', preVote(3, at(9, 2))))[0]).toMatchObject({ granted: false });
+    harness.now += TIMING.electionMinMs;
+    expect(messages(harness.receive('c', preVote(3, at(9, 2))))[0]).toMatchObject({ granted: true });
+    expect(harness.engine.view.term).toBe(2);
   });
 
   it('H21: refuse absurd terms in every message, and accept those that an outage can explain', () => {
     for (const absurd of [2 ** 32 + 2, Number.MAX_SAFE_INTEGER, 2 ** 64 - 1, Number.NaN, 1.5]) {
       for (const make of [vote, preVote, heartbeat, reply, (of: number) => reply(of, false)]) {
-        const bench = new Bench();
-        const effects = bench.hear('b', make(absurd));
+        const harness = new EngineHarness();
+        const effects = harness.receive('b', make(absurd));
         expect(messages(effects)).toEqual([]);
-        expect(bench.engine.view.term).toBe(1);
+        expect(harness.engine.view.term).toBe(1);
       }
     }
-    const bench = new Bench();
-    bench.hear('b', heartbeat(2 ** 32 + 1));
-    expect(bench.engine.view.term).toBe(2 ** 32 + 1);
+    const harness = new EngineHarness();
+    harness.receive('b', heartbeat(2 ** 32 + 1));
+    expect(harness.engine.view.term).toBe(2 ** 32 + 1);
   });
 
   it('do not raise the term during pre-vote, however long no node answers (Thesis §9.6)', () => {
-    const bench = new Bench();
-    for (let i = 0; i < 100; i++) expect(persists(bench.tick())).toEqual([]);
-    expect(bench.engine.view.term).toBe(1);
+    const harness = new EngineHarness();
+    for (let i = 0; i < 100; i++) expect(persists(harness.tick())).toEqual([]);
+    expect(harness.engine.view.term).toBe(1);
   });
 
   it('converge when a node has a higher term than the leader', () => {
@@ -243,7 +251,9 @@ describe('elections (Raft §5.1, §5.2)', () => {
     cluster.propose('a', 'x');
     cluster.run(50);
     cluster.restart('c');
-    cluster.runUntil(() => cluster.up.every(({ engine }) => engine.view.term >= 9 && engine.commit >= 3));
+    cluster.runUntil(() =>
+      cluster.liveNodes.every(({ engine }) => engine.view.term >= 9 && engine.commit >= 3),
+    );
     expect(cluster.leader).toBeDefined();
   });
 
@@ -271,7 +281,7 @@ describe('elections (Raft §5.1, §5.2)', () => {
   });
 
   it('leave out learners, removed nodes, and a leader that steps down', () => {
-    const learner = new Bench({ voters: ['b', 'c'], learners: ['a'] });
+    const learner = new EngineHarness({ voters: ['b', 'c'], learners: ['a'] });
     for (let i = 0; i < 5; i++) expect(messages(learner.tick())).toEqual([]);
     expect(learner.engine.role).toBe('follower');
 
@@ -283,39 +293,39 @@ describe('elections (Raft §5.1, §5.2)', () => {
   });
 
   it('use the normal timeout again once a node has recovered from a lasting step-down', () => {
-    const bench = new Bench();
+    const harness = new EngineHarness();
     const waits = (): number => {
-      bench.hear('b', heartbeat(2));
-      return bench.engine.nextDeadline() - bench.now;
+      harness.receive('b', heartbeat(2));
+      return harness.engine.nextDeadline() - harness.now;
     };
-    bench.step({ type: 'step-down', reason: 'its state is odd', lasting: true });
+    harness.step({ type: 'step-down', reason: 'its state is odd', lasting: true });
     expect(waits()).toBeGreaterThan(TIMING.electionMaxMs);
-    bench.step({ type: 'recovered' });
+    harness.step({ type: 'recovered' });
     expect(waits()).toBeLessThanOrEqual(TIMING.electionMaxMs);
   });
 
   it('are not started on request by a node that has not recovered from a lasting step-down', () => {
-    const bench = new Bench();
-    const asked = () => messages(bench.hear('b', { type: 'timeout-now', term: term(2) }));
-    bench.hear('b', heartbeat(2));
-    bench.step({ type: 'step-down', reason: 'its state is odd', lasting: true });
+    const harness = new EngineHarness();
+    const asked = () => messages(harness.receive('b', { type: 'timeout-now', term: term(2) }));
+    harness.receive('b', heartbeat(2));
+    harness.step({ type: 'step-down', reason: 'its state is odd', lasting: true });
     expect(asked()).toEqual([]);
-    bench.step({ type: 'recovered' });
+    harness.step({ type: 'recovered' });
     expect(asked()).not.toEqual([]);
   });
 
   it('send no message of a term before term and vote are on disk, and keep the order', () => {
-    const bench = new Bench();
-    expect(messages(bench.hear('b', heartbeat(4), 'slow'))).toEqual([]);
-    expect(messages(bench.hear('b', heartbeat(4, 0, 1), 'slow'))).toEqual([]);
-    expect(messages(bench.hear('c', vote(3), 'slow'))).toEqual([]);
-    expect(to(bench.complete(), 'b')).toMatchObject([{ round: 0 }, { round: 1 }]);
+    const harness = new EngineHarness();
+    expect(messages(harness.receive('b', heartbeat(4), 'slow'))).toEqual([]);
+    expect(messages(harness.receive('b', heartbeat(4, 0, 1), 'slow'))).toEqual([]);
+    expect(messages(harness.receive('c', vote(3), 'slow'))).toEqual([]);
+    expect(messagesTo(harness.completeWrite(), 'b')).toMatchObject([{ round: 0 }, { round: 1 }]);
   });
 
   it('write nothing for a message that is ignored', () => {
-    const bench = new Bench();
-    expect(persists(bench.hear('b', preVote(2)))).toEqual([]);
-    expect(persists(bench.hear('a', heartbeat(2)))).toEqual([]);
-    expect(persists(bench.hear('b', heartbeat(0)))).toEqual([]);
+    const harness = new EngineHarness();
+    expect(persists(harness.receive('b', preVote(2)))).toEqual([]);
+    expect(persists(harness.receive('a', heartbeat(2)))).toEqual([]);
+    expect(persists(harness.receive('b', heartbeat(0)))).toEqual([]);
   });
 });

@@ -88,10 +88,10 @@ it('new frames reuse the memory of dropped ones, until it is freed', () => {
   fill();
   for (let round = 0; round < 10; round++) {
     queue.drop(32);
-    expect(queue.room).toBe(6_400);
+    expect(queue.capacityBytes).toBe(6_400);
     fill();
   }
   queue.drop(64);
   queue.shrink();
-  expect(queue.room).toBe(0);
+  expect(queue.capacityBytes).toBe(0);
 });

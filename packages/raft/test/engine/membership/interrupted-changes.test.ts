@@ -1,7 +1,7 @@
 import { often } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { type Crash, InterruptedChange } from '../support/interrupted-change.ts';
-import { type MemberCase, memberCases, titleOf } from '../support/member-cases.ts';
+import { formatTitle, type MemberCase, memberCases } from '../support/member-cases.ts';
 
 /**
  * The exhaustive run takes most of an hour: `pnpm --filter @smalti/raft members:exhaustive`, with SMALTI_MEMBERS as the number of nodes.
@@ -16,7 +16,8 @@ const ONE_IN = whole === null ? often(23, 7) : 1;
 /** Yields a crash of every node at each of the `steps` steps, with its writes either lost or durable. */
 function* crashes(of: MemberCase, steps: number): Generator<Crash> {
   for (let after = 0; after < steps; after++) {
-    for (const { name } of of) for (const landed of [false, true]) yield { after, node: name, landed };
+    for (const { name } of of)
+      for (const landed of [false, true]) yield { after, node: name, durableWrites: landed };
   }
 }
 
@@ -24,7 +25,7 @@ function run(of: MemberCase, force: boolean, crash: Crash | null): InterruptedCh
   try {
     return new InterruptedChange(of, force, crash);
   } catch (error) {
-    const output = `${titleOf(of)}${force ? ', by force' : ''}, ${JSON.stringify(crash)}`;
+    const output = `${formatTitle(of)}${force ? ', by force' : ''}, ${JSON.stringify(crash)}`;
     throw new Error(`${output}: ${(error as Error).message}`, { cause: error });
   }
 }

@@ -1,9 +1,9 @@
 import type { Configuration, Index, Term } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import { EngineLog } from '../../../src/engine/log/log.ts';
-import { outdated } from '../../../src/engine/membership/join-request.ts';
+import { refuseOutdatedJoin } from '../../../src/engine/membership/join-request.ts';
 import type { MemberChange } from '../../../src/engine/membership/membership.ts';
-import { ack, Bench } from '../support/engine-harness.ts';
+import { ack, EngineHarness } from '../support/engine-harness.ts';
 import { configuration, key, member } from '../support/members.ts';
 
 const without = configuration(['a', 'b', 'c']);
@@ -29,7 +29,7 @@ function logWith(configurations: Readonly<Record<number, Configuration>>, base =
   return new EngineLog(shape, 1_000);
 }
 
-const asked = (log: EngineLog, node = member('d'), asOf = 0) => outdated(log, node, asOf as Index);
+const asked = (log: EngineLog, node = member('d'), asOf = 0) => refuseOutdatedJoin(log, node, asOf as Index);
 
 describe('a node that asks to be added', () => {
   it('is added if its id was never a member', () => {
@@ -68,17 +68,17 @@ describe('a node that asks to be added', () => {
 });
 
 it('a leader re-adds a node for an operator, but not for a node that is unaware of its removal', () => {
-  const bench = new Bench({ learners: ['d'] });
-  bench.lead();
-  bench.sync();
+  const harness = new EngineHarness({ learners: ['d'] });
+  harness.winElection();
+  harness.completeAllWrites();
   const commit = (): void => {
-    bench.sync();
-    for (const peer of ['b', 'c']) bench.hear(peer, ack(2, bench.engine.last.index));
+    harness.completeAllWrites();
+    for (const peer of ['b', 'c']) harness.receive(peer, ack(2, harness.engine.last.index));
   };
   const change = (type: 'add' | 'remove', asOf?: number) => {
     const wanted = type === 'add' ? { type, member: member('d') } : { type, node: key('d') };
     const own = asOf === undefined ? {} : { asOf: asOf as Index };
-    const effects = bench.step({ type: 'change', changes: [wanted], force: false, ...own });
+    const effects = harness.step({ type: 'change', changes: [wanted], force: false, ...own });
     commit();
     return effects.find((effect) => effect.type === 'change-answer')?.answer;
   };
@@ -95,29 +95,29 @@ describe('two nodes with the same id', () => {
   /** Node b with a different incarnation from the b that is a voter. */
   const other = member('b', 2);
 
-  function led(): Bench {
-    const bench = new Bench({ learners: ['d'] });
-    bench.lead();
-    settle(bench);
-    return bench;
+  function led(): EngineHarness {
+    const harness = new EngineHarness({ learners: ['d'] });
+    harness.winElection();
+    settle(harness);
+    return harness;
   }
 
-  function settle(bench: Bench): void {
-    bench.sync();
-    for (const peer of ['b', 'c']) bench.hear(peer, ack(2, bench.engine.last.index));
+  function settle(harness: EngineHarness): void {
+    harness.completeAllWrites();
+    for (const peer of ['b', 'c']) harness.receive(peer, ack(2, harness.engine.last.index));
   }
 
-  function change(bench: Bench, wanted: MemberChange, own: { asOf?: Index; force?: boolean } = {}) {
-    const effects = bench.step({ type: 'change', changes: [wanted], force: false, ...own });
-    settle(bench);
+  function change(harness: EngineHarness, wanted: MemberChange, own: { asOf?: Index; force?: boolean } = {}) {
+    const effects = harness.step({ type: 'change', changes: [wanted], force: false, ...own });
+    settle(harness);
     return effects.find((effect) => effect.type === 'change-answer')?.answer;
   }
 
   it('do not both become members: the second learns where the first one runs', () => {
-    const bench = led();
+    const harness = led();
     const refusal = { reason: 'running', text: expect.stringContaining('b is already a running member at') };
-    expect(change(bench, { type: 'add', member: other }, { asOf: ASK })).toMatchObject(refusal);
-    expect(change(bench, { type: 'add', member: member('a', 2) }, { asOf: ASK })).toMatchObject({
+    expect(change(harness, { type: 'add', member: other }, { asOf: ASK })).toMatchObject(refusal);
+    expect(change(harness, { type: 'add', member: member('a', 2) }, { asOf: ASK })).toMatchObject({
       reason: 'running',
     });
     // The addition is also refused when it is combined with another change.
@@ -125,16 +125,16 @@ describe('two nodes with the same id', () => {
       { type: 'remove', node: 'd' },
       { type: 'add', member: other },
     ];
-    const effects = bench.step({ type: 'change', changes, force: false, asOf: ASK });
+    const effects = harness.step({ type: 'change', changes, force: false, asOf: ASK });
     expect(effects).toContainEqual({ type: 'change-answer', answer: expect.objectContaining(refusal) });
     // An existing member may change its address.
-    expect(change(bench, { type: 'add', member: member('b') }, { asOf: ASK })).toEqual(expect.any(Number));
+    expect(change(harness, { type: 'add', member: member('b') }, { asOf: ASK })).toEqual(expect.any(Number));
   });
 
   it('are distinguished even if the first one has no address', () => {
-    const bench = led();
-    change(bench, { type: 'add', member: { ...member('b'), address: '' } });
-    expect(change(bench, { type: 'add', member: other }, { asOf: ASK })).toMatchObject({
+    const harness = led();
+    change(harness, { type: 'add', member: { ...member('b'), address: '' } });
+    expect(change(harness, { type: 'add', member: other }, { asOf: ASK })).toMatchObject({
       text: expect.stringContaining('b is already a running member'),
     });
   });
@@ -144,19 +144,19 @@ describe('two nodes with the same id', () => {
     ended.step({ type: 'unbonded', peer: key('b') });
     expect(change(ended, { type: 'add', member: other }, { asOf: ASK })).toBe(3);
     const silent = led();
-    silent.after(60);
-    silent.hear('c', ack(2, 2));
-    silent.after(60);
+    silent.advanceBy(60);
+    silent.receive('c', ack(2, 2));
+    silent.advanceBy(60);
     expect(change(silent, { type: 'add', member: other }, { asOf: ASK })).toBe(3);
   });
 
   it('are not removed together by their id, unless by force', () => {
-    const bench = led();
-    expect(change(bench, { type: 'add', member: other })).toBe(3);
-    bench.step({ type: 'bonded', peer: key('b', 2), boot: 'x' });
+    const harness = led();
+    expect(change(harness, { type: 'add', member: other })).toBe(3);
+    harness.step({ type: 'bonded', peer: key('b', 2), boot: 'x' });
     const both = { type: 'remove', node: 'b' } as const;
     const names = new RegExp(`${key('b', 2)} .learner.* and ${key('b')} .voter`);
-    expect(change(bench, both)).toMatchObject({ reason: 'ambiguous', text: expect.stringMatching(names) });
-    expect(change(bench, { type: 'remove', node: key('b', 2) })).toBe(4);
+    expect(change(harness, both)).toMatchObject({ reason: 'ambiguous', text: expect.stringMatching(names) });
+    expect(change(harness, { type: 'remove', node: key('b', 2) })).toBe(4);
   });
 });

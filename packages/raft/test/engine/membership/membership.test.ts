@@ -1,11 +1,14 @@
 import { keyOf, toPeerId } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
-import { targetOf } from '../../../src/engine/membership/membership.ts';
+import { computeTargetConfiguration } from '../../../src/engine/membership/membership.ts';
 import { Cluster } from '../support/cluster.ts';
-import { ack, Bench, beat, messages, to } from '../support/engine-harness.ts';
+import { ack, EngineHarness, heartbeatReply, messages, messagesTo } from '../support/engine-harness.ts';
 import { configuration, key, member, TIMING } from '../support/members.ts';
 
-function keysOf(target: ReturnType<typeof targetOf>): { voters: string[]; learners: string[] } {
+function keysOf(target: ReturnType<typeof computeTargetConfiguration>): {
+  voters: string[];
+  learners: string[];
+} {
   if ('reason' in target) throw new Error(target.text);
   return { voters: target.voters.map(keyOf), learners: target.learners.map(keyOf) };
 }
@@ -16,20 +19,20 @@ describe('two incarnations of one node', () => {
 
   it('H5: demoting the old one removes it, and the new one stays', () => {
     for (const node of ['b', key('b')]) {
-      const target = keysOf(targetOf(both, [{ type: 'demote', node }]));
+      const target = keysOf(computeTargetConfiguration(both, [{ type: 'demote', node }]));
       expect(target).toEqual({ voters: [key('a'), key('c')], learners: [key('b', 1)] });
     }
   });
 
   it('H5: promoting the new one replaces the old one', () => {
-    const target = keysOf(targetOf(both, [{ type: 'promote', node: 'b' }]));
+    const target = keysOf(computeTargetConfiguration(both, [{ type: 'promote', node: 'b' }]));
     expect(target).toEqual({ voters: [key('a'), key('b', 1), key('c')], learners: [] });
   });
 
   it('are both removed by their id, and one by its key', () => {
-    const all = keysOf(targetOf(both, [{ type: 'remove', node: 'b' }]));
+    const all = keysOf(computeTargetConfiguration(both, [{ type: 'remove', node: 'b' }]));
     expect(all).toEqual({ voters: [key('a'), key('c')], learners: [] });
-    const one = keysOf(targetOf(both, [{ type: 'remove', node: key('b') }]));
+    const one = keysOf(computeTargetConfiguration(both, [{ type: 'remove', node: key('b') }]));
     expect(one).toEqual({ voters: [key('a'), key('c')], learners: [key('b', 1)] });
   });
 });
@@ -49,12 +52,12 @@ it('a removal waits for a voter that answers heartbeats, but stores nothing and 
   const cluster = new Cluster({ size: 4 });
   cluster.elect('a');
   cluster.run(50);
-  cluster.fate = (_, to, { type }) => (to === 'c' && type !== 'heartbeat' ? [] : [1]);
+  cluster.deliveryDelays = (_, to, { type }) => (to === 'c' && type !== 'heartbeat' ? [] : [1]);
   expect(cluster.change('a', [{ type: 'remove', node: 'd' }])).toBeTypeOf('number');
   cluster.run(2 * TIMING.electionMinMs);
   const removeHealthy = () => cluster.change('a', [{ type: 'remove', node: 'b' }]);
   expect(removeHealthy()).toMatchObject({ reason: 'not-caught-up', text: expect.stringContaining('need c') });
-  cluster.fate = () => [1];
+  cluster.deliveryDelays = () => [1];
   cluster.run(2 * TIMING.electionMinMs);
   expect(removeHealthy()).toBeTypeOf('number');
 });
@@ -70,11 +73,11 @@ describe('a leader that dies when only one node has the entry that ends a change
       { type: 'remove', node: 'c' },
     ]);
     if (typeof joint !== 'number') throw new Error(joint.text);
-    cluster.fate = (from, to, message) =>
+    cluster.deliveryDelays = (from, to, message) =>
       from === 'a' && to !== 'c' && message.type === 'append' && message.logEnd > joint ? [] : [1];
     cluster.runUntil(() => cluster.node('c').engine.view.durable > joint);
     cluster.crash('a');
-    cluster.fate = () => [1];
+    cluster.deliveryDelays = () => [1];
     return cluster;
   }
 
@@ -124,30 +127,30 @@ it('H33: a removed node is notified even if its log has a later change that was 
 
 describe('a bond that opens in the step in which a transfer expires', () => {
   it('does not stop the final configuration from being sent', () => {
-    const bench = new Bench({ voters: ['a', 'b', 'c'], learners: ['d'] });
-    bench.step({ type: 'bonded', peer: key('d'), boot: '1' });
-    bench.lead();
-    bench.sync();
-    for (const peer of ['b', 'c', 'd']) bench.hear(peer, ack(2, 2));
-    bench.step({ type: 'turn-end' });
-    bench.step({ type: 'change', changes: [{ type: 'promote', node: toPeerId('d') }], force: false });
-    bench.sync();
-    bench.step({ type: 'transfer', to: toPeerId('b') });
+    const harness = new EngineHarness({ voters: ['a', 'b', 'c'], learners: ['d'] });
+    harness.step({ type: 'bonded', peer: key('d'), boot: '1' });
+    harness.winElection();
+    harness.completeAllWrites();
+    for (const peer of ['b', 'c', 'd']) harness.receive(peer, ack(2, 2));
+    harness.step({ type: 'turn-end' });
+    harness.step({ type: 'change', changes: [{ type: 'promote', node: toPeerId('d') }], force: false });
+    harness.completeAllWrites();
+    harness.step({ type: 'transfer', to: toPeerId('b') });
     // The joint configuration is committed. It ends once the leadership transfer has failed, which happens because b no longer responds.
-    for (const peer of ['c', 'd']) bench.hear(peer, ack(2, 3));
+    for (const peer of ['c', 'd']) harness.receive(peer, ack(2, 3));
     const received = (): void => {
-      const sent = messages(bench.step({ type: 'tick' })).filter(({ type }) => type === 'heartbeat');
+      const sent = messages(harness.step({ type: 'tick' })).filter(({ type }) => type === 'heartbeat');
       const round = Math.max(0, ...sent.map((message) => (message.type === 'heartbeat' ? message.round : 0)));
-      for (const peer of ['c', 'd']) bench.hear(peer, beat(2, round, 3));
+      for (const peer of ['c', 'd']) harness.receive(peer, heartbeatReply(2, round, 3));
     };
     for (let i = 0; i < 4; i++) {
-      bench.now += TIMING.heartbeatMs;
+      harness.now += TIMING.heartbeatMs;
       received();
     }
-    bench.now += TIMING.electionMinMs - 4 * TIMING.heartbeatMs;
-    const effects = bench.step({ type: 'bonded', peer: key('c'), boot: '1' });
-    expect(bench.engine.last).toMatchObject({ index: 4 });
-    const appended = to(effects, 'd').filter((message) => message.type === 'append');
+    harness.now += TIMING.electionMinMs - 4 * TIMING.heartbeatMs;
+    const effects = harness.step({ type: 'bonded', peer: key('c'), boot: '1' });
+    expect(harness.engine.last).toMatchObject({ index: 4 });
+    const appended = messagesTo(effects, 'd').filter((message) => message.type === 'append');
     expect(appended.flatMap(({ entries }) => entries.map(({ index }) => index))).toEqual([4]);
   });
 });

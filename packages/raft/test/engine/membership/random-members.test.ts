@@ -1,7 +1,7 @@
 import { often } from '@smalti/config/thorough';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { happening, happeningWithCheckpoints, MemberHistory } from '../support/member-history.ts';
+import { arbitraryEvent, arbitraryEventWithCheckpoints, MemberHistory } from '../support/member-history.ts';
 
 /** Set SMALTI_RUNS to run more histories. */
 const RUNS = Number(process.env.SMALTI_RUNS ?? often(100, 400));
@@ -12,7 +12,7 @@ it('H4: random membership changes with crashes, partitions and transfers keep al
   let changes = 0;
   let transfers = 0;
   fc.assert(
-    fc.property(fc.array(happening, { minLength: 30, maxLength: 120 }), (events) => {
+    fc.property(fc.array(arbitraryEvent, { minLength: 30, maxLength: 120 }), (events) => {
       const { counts } = new MemberHistory(events);
       changes += counts.changes;
       transfers += counts.transfers;
@@ -30,7 +30,7 @@ it('H4: no member is lost when the membership changes and logs are compacted up 
   let changes = 0;
   let installs = 0;
   fc.assert(
-    fc.property(fc.array(happeningWithCheckpoints, { minLength: 30, maxLength: 120 }), (events) => {
+    fc.property(fc.array(arbitraryEventWithCheckpoints, { minLength: 30, maxLength: 120 }), (events) => {
       const { cluster, counts } = new MemberHistory(events);
       changes += counts.changes;
       for (const { fetchers } of cluster.nodes.values()) {

@@ -7,12 +7,12 @@ import { Cluster } from '../support/cluster.ts';
 import {
   ack,
   at,
-  Bench,
-  type BenchOptions,
-  beat,
+  EngineHarness,
+  type EngineHarnessOptions,
   heartbeat,
+  heartbeatReply,
   messages,
-  to,
+  messagesTo,
 } from '../support/engine-harness.ts';
 import { restartedVoter, slowAnswers } from '../support/lease-scenarios.ts';
 import { TIMING } from '../support/members.ts';
@@ -24,58 +24,58 @@ function ready(effects: readonly Effect[]): number[] {
 }
 
 /** Returns a leader that has made its first commit. Node b has just answered the first heartbeat round after that commit. */
-function leading(options: BenchOptions = LEASE): { bench: Bench; begun: number } {
-  const bench = new Bench(options);
-  bench.lead();
-  bench.sync();
-  bench.hear('b', ack(2, 2));
-  const [sent] = to(bench.tick(), 'b');
-  const begun = bench.now;
-  bench.hear('b', beat(2, sent?.type === 'heartbeat' ? sent.round : -1, 2));
-  return { bench, begun };
+function leading(options: EngineHarnessOptions = LEASE): { harness: EngineHarness; begun: number } {
+  const harness = new EngineHarness(options);
+  harness.winElection();
+  harness.completeAllWrites();
+  harness.receive('b', ack(2, 2));
+  const [sent] = messagesTo(harness.tick(), 'b');
+  const begun = harness.now;
+  harness.receive('b', heartbeatReply(2, sent?.type === 'heartbeat' ? sent.round : -1, 2));
+  return { harness, begun };
 }
 
 describe('leases (Thesis §6.4.1)', () => {
   it('let a leader answer reads locally until they expire', () => {
-    const { bench, begun } = leading();
+    const { harness, begun } = leading();
     for (const [id, late] of [
       [1, 0],
       [2, 89],
     ] as const) {
-      bench.now = begun + late;
-      bench.step({ type: 'read', id });
-      expect(ready(bench.step({ type: 'turn-end' }))).toEqual([id]);
+      harness.now = begun + late;
+      harness.step({ type: 'read', id });
+      expect(ready(harness.step({ type: 'turn-end' }))).toEqual([id]);
     }
-    bench.now = begun + 90;
-    bench.step({ type: 'read', id: 3 });
-    const asked = bench.step({ type: 'turn-end' });
+    harness.now = begun + 90;
+    harness.step({ type: 'read', id: 3 });
+    const asked = harness.step({ type: 'turn-end' });
     expect(ready(asked)).toEqual([]);
     expect(messages(asked).map(({ type }) => type)).toContain('heartbeat');
   });
 
   it('are off by default', () => {
-    const { bench } = leading({});
-    bench.step({ type: 'read', id: 1 });
-    expect(ready(bench.step({ type: 'turn-end' }))).toEqual([]);
+    const { harness } = leading({});
+    harness.step({ type: 'read', id: 1 });
+    expect(ready(harness.step({ type: 'turn-end' }))).toEqual([]);
   });
 
   it('answer a follower’s read without a round', () => {
-    const { bench } = leading();
-    bench.hear('b', { type: 'read-index', term: 2 as Term, id: 7 });
-    const sent = messages(bench.step({ type: 'turn-end' }));
+    const { harness } = leading();
+    harness.receive('b', { type: 'read-index', term: 2 as Term, id: 7 });
+    const sent = messages(harness.step({ type: 'turn-end' }));
     expect(sent).toEqual([expect.objectContaining({ type: 'read-index-reply', id: 7, index: 2 })]);
   });
 
   it('do not begin with a round that no quorum has answered', () => {
-    const bench = new Bench({ ...LEASE, voters: ['a', 'b', 'c', 'd', 'e'] });
-    bench.lead('b', 'c');
-    bench.sync();
-    for (const peer of ['b', 'c']) bench.hear(peer, ack(2, 2));
-    const [sent] = to(bench.tick(), 'b');
+    const harness = new EngineHarness({ ...LEASE, voters: ['a', 'b', 'c', 'd', 'e'] });
+    harness.winElection('b', 'c');
+    harness.completeAllWrites();
+    for (const peer of ['b', 'c']) harness.receive(peer, ack(2, 2));
+    const [sent] = messagesTo(harness.tick(), 'b');
     const round = sent?.type === 'heartbeat' ? sent.round : -1;
-    bench.hear('b', beat(2, round, 2));
-    bench.step({ type: 'read', id: 1 });
-    expect(ready(bench.step({ type: 'turn-end' }))).toEqual([]);
+    harness.receive('b', heartbeatReply(2, round, 2));
+    harness.step({ type: 'read', id: 1 });
+    expect(ready(harness.step({ type: 'turn-end' }))).toEqual([]);
   });
 
   it.each(['vote', 'pre-vote'] as const)('keep a voter that restarted from giving a %s', (type) => {
@@ -85,28 +85,28 @@ describe('leases (Thesis §6.4.1)', () => {
       [{ leaseMs: 1 }, false],
       [{ leaseMs: 0 }, true],
     ] as const) {
-      const bench = new Bench({ tune });
-      bench.now = TIMING.electionMinMs - 1;
-      const effects = bench.hear('b', { type, term: 2 as Term, last: at(5, 1), transfer: false });
+      const harness = new EngineHarness({ tune });
+      harness.now = TIMING.electionMinMs - 1;
+      const effects = harness.receive('b', { type, term: 2 as Term, last: at(5, 1), transfer: false });
       const given = messages(effects).some((message) => 'granted' in message && message.granted);
       expect(given).toBe(granted);
     }
-    const bench = new Bench(LEASE);
-    bench.now = TIMING.electionMinMs;
-    const effects = bench.hear('b', { type, term: 2 as Term, last: at(5, 1), transfer: false });
+    const harness = new EngineHarness(LEASE);
+    harness.now = TIMING.electionMinMs;
+    const effects = harness.receive('b', { type, term: 2 as Term, last: at(5, 1), transfer: false });
     expect(messages(effects)).toContainEqual(expect.objectContaining({ granted: true }));
   });
 
   it('keep a voter from voting even after it has learned a higher term from another node', () => {
-    const bench = new Bench(LEASE);
-    bench.hear('b', heartbeat(2));
-    bench.now += 10;
-    bench.hear('c', { type: 'vote-reply', term: 7 as Term, granted: false, doubtful: false });
-    expect(bench.engine.view.leader).toBeNull();
-    const effects = bench.hear('c', { type: 'vote', term: 7 as Term, last: at(5, 2), transfer: false });
+    const harness = new EngineHarness(LEASE);
+    harness.receive('b', heartbeat(2));
+    harness.now += 10;
+    harness.receive('c', { type: 'vote-reply', term: 7 as Term, granted: false, doubtful: false });
+    expect(harness.engine.view.leader).toBeNull();
+    const effects = harness.receive('c', { type: 'vote', term: 7 as Term, last: at(5, 2), transfer: false });
     expect(messages(effects)).toContainEqual(expect.objectContaining({ type: 'vote-reply', granted: false }));
-    bench.now += TIMING.electionMinMs;
-    const later = bench.hear('c', { type: 'vote', term: 7 as Term, last: at(5, 2), transfer: false });
+    harness.now += TIMING.electionMinMs;
+    const later = harness.receive('c', { type: 'vote', term: 7 as Term, last: at(5, 2), transfer: false });
     expect(messages(later)).toContainEqual(expect.objectContaining({ type: 'vote-reply', granted: true }));
   });
 

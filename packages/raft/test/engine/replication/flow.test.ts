@@ -2,7 +2,15 @@ import { SimRandom } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import type { Append } from '../../../src/engine/messages.ts';
 import { Cluster } from '../support/cluster.ts';
-import { ack, append, at, Bench, heartbeat, messages, to } from '../support/engine-harness.ts';
+import {
+  ack,
+  append,
+  at,
+  EngineHarness,
+  heartbeat,
+  messages,
+  messagesTo,
+} from '../support/engine-harness.ts';
 import { command, TIMING } from '../support/members.ts';
 
 const appendsTo = (cluster: Cluster, name: string, since = 0): Append[] =>
@@ -18,7 +26,7 @@ describe('the replication stream to followers', () => {
     const cluster = new Cluster({ tune: { electionMinMs: 400, electionMaxMs: 800, diskStallMs: 2000 } });
     cluster.elect('a');
     cluster.run(100);
-    cluster.fate = () => [3 * TIMING.heartbeatMs];
+    cluster.deliveryDelays = () => [3 * TIMING.heartbeatMs];
     cluster.run(1000);
     const since = cluster.now;
     for (let i = 0; i < 200; i++) {
@@ -35,7 +43,7 @@ describe('the replication stream to followers', () => {
     cluster.elect('a');
     cluster.run(50);
     let lost = 0;
-    cluster.fate = (_from, target, { type }) => {
+    cluster.deliveryDelays = (_from, target, { type }) => {
       if (target !== 'b' || type !== 'append' || lost >= 3) return [1];
       lost += 1;
       return [];
@@ -50,7 +58,7 @@ describe('the replication stream to followers', () => {
     for (const lossy of ['append', 'append-reply']) {
       const cluster = new Cluster();
       let lost = 0;
-      cluster.fate = (from, target, { type }) => {
+      cluster.deliveryDelays = (from, target, { type }) => {
         if ((from !== 'b' && target !== 'b') || type !== lossy || lost >= 4) return [1];
         lost += 1;
         return [];
@@ -66,7 +74,7 @@ describe('the replication stream to followers', () => {
     const cluster = new Cluster();
     cluster.elect('a');
     const random = new SimRandom(1);
-    cluster.fate = () => (random.chance(1 / 3) ? [] : [1]);
+    cluster.deliveryDelays = () => (random.chance(1 / 3) ? [] : [1]);
     for (let i = 0; i < 30; i++) {
       cluster.propose('a', `${i}`);
       cluster.run(7);
@@ -91,25 +99,25 @@ describe('the replication stream to followers', () => {
   });
 
   it('resumes exactly at the hint of a refusal', () => {
-    const bench = new Bench({ log: Array.from({ length: 50 }, () => 1), commit: 5 });
+    const harness = new EngineHarness({ log: Array.from({ length: 50 }, () => 1), commit: 5 });
     // A follower that has 40 entries, 5 of which it knows to be committed.
-    const refusals = bench.hear('b', append(2, at(60, 1), [2]));
+    const refusals = harness.receive('b', append(2, at(60, 1), [2]));
     expect(messages(refusals).filter(({ type }) => type === 'append-reply')).toEqual([
       expect.objectContaining({ refused: { prev: 60, hint: { index: 51, term: 1 } } }),
     ]);
   });
 
   it('stays within its in-flight limit, and continues as entries are acknowledged', () => {
-    const bench = new Bench({ tune: { maxAppendBytes: 100, maxInflightBytes: 1500 } });
-    bench.lead();
-    bench.sync();
-    bench.hear('b', ack(2, 2));
+    const harness = new EngineHarness({ tune: { maxAppendBytes: 100, maxInflightBytes: 1500 } });
+    harness.winElection();
+    harness.completeAllWrites();
+    harness.receive('b', ack(2, 2));
     const drafts = Array.from({ length: 20 }, (_, i) => command(`command ${i}`));
-    const first = to(bench.step({ type: 'propose', drafts }), 'b');
+    const first = messagesTo(harness.step({ type: 'propose', drafts }), 'b');
     expect(first.length).toBeLessThan(8);
     const last =
       first.flatMap((message) => (message.type === 'append' ? message.entries : [])).at(-1)?.index ?? 0;
-    expect(to(bench.hear('b', ack(2, last - 1)), 'b').length).toBeGreaterThan(0);
+    expect(messagesTo(harness.receive('b', ack(2, last - 1)), 'b').length).toBeGreaterThan(0);
   });
 
   it('reads evicted entries from the log, despite concurrent changes', () => {
@@ -130,41 +138,41 @@ describe('the replication stream to followers', () => {
   });
 
   it('accepts a very long batch', () => {
-    const bench = new Bench({ voters: ['a'], tune: { windowBytes: 64 * 1024 * 1024 } });
-    bench.tick();
-    bench.sync();
+    const harness = new EngineHarness({ voters: ['a'], tune: { windowBytes: 64 * 1024 * 1024 } });
+    harness.tick();
+    harness.completeAllWrites();
     const draft = command('');
-    bench.step({ type: 'propose', drafts: Array.from({ length: 200_000 }, () => draft) });
-    bench.sync();
-    expect(bench.engine.commit).toBe(200_002);
+    harness.step({ type: 'propose', drafts: Array.from({ length: 200_000 }, () => draft) });
+    harness.completeAllWrites();
+    expect(harness.engine.commit).toBe(200_002);
   });
 
   it('treats one completion as covering all earlier writes', () => {
-    const bench = new Bench({ voters: ['a'] });
-    bench.tick();
-    bench.sync();
-    for (let i = 0; i < 3; i++) bench.step({ type: 'propose', drafts: [command(`${i}`)] });
-    bench.step({ type: 'persisted', seq: bench.writes.at(-1) ?? 0 });
-    expect(bench.engine.commit).toBe(5);
+    const harness = new EngineHarness({ voters: ['a'] });
+    harness.tick();
+    harness.completeAllWrites();
+    for (let i = 0; i < 3; i++) harness.step({ type: 'propose', drafts: [command(`${i}`)] });
+    harness.step({ type: 'persisted', seq: harness.writes.at(-1) ?? 0 });
+    expect(harness.engine.commit).toBe(5);
     // The last write's completion covered the earlier writes, so completing them has no further effect.
-    for (const seq of bench.writes) expect(bench.step({ type: 'persisted', seq })).toEqual([]);
+    for (const seq of harness.writes) expect(harness.step({ type: 'persisted', seq })).toEqual([]);
   });
 
   it('announces a new commit index once, at the end of a turn', () => {
-    const bench = new Bench();
-    bench.lead();
-    bench.sync();
-    bench.hear('b', ack(2, 2));
-    const reported = messages(bench.step({ type: 'turn-end' }));
+    const harness = new EngineHarness();
+    harness.winElection();
+    harness.completeAllWrites();
+    harness.receive('b', ack(2, 2));
+    const reported = messages(harness.step({ type: 'turn-end' }));
     expect(reported).toEqual([expect.objectContaining({ type: 'heartbeat', commit: 2 })]);
-    expect(messages(bench.step({ type: 'turn-end' }))).toEqual([]);
+    expect(messages(harness.step({ type: 'turn-end' }))).toEqual([]);
   });
 
   it('never lets a heartbeat commit what has not been verified', () => {
-    const bench = new Bench({ log: [1, 1, 1], commit: 1 });
-    bench.hear('b', heartbeat(2, 4, 0, 4));
-    expect(bench.engine.commit).toBe(1);
-    bench.hear('b', append(2, at(2, 1), [], 4));
-    expect(bench.engine.commit).toBe(2);
+    const harness = new EngineHarness({ log: [1, 1, 1], commit: 1 });
+    harness.receive('b', heartbeat(2, 4, 0, 4));
+    expect(harness.engine.commit).toBe(1);
+    harness.receive('b', append(2, at(2, 1), [], 4));
+    expect(harness.engine.commit).toBe(2);
   });
 });

@@ -2,220 +2,232 @@ import type { Term } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import type { Effect } from '../../../src/engine/io.ts';
 import type { Message } from '../../../src/engine/messages.ts';
-import { ack, append, at, Bench, beat, heartbeat, messages, to } from '../support/engine-harness.ts';
+import {
+  ack,
+  append,
+  at,
+  EngineHarness,
+  heartbeat,
+  heartbeatReply,
+  messages,
+  messagesTo,
+} from '../support/engine-harness.ts';
 import { key, TIMING } from '../support/members.ts';
 
-const restful = (message: Message): Message => ({ ...message, rest: true }) as Message;
+const quiescentHeartbeat = (message: Message): Message => ({ ...message, rest: true }) as Message;
 
 function kinds(effects: readonly Effect[], type: Effect['type']): Effect[] {
   return effects.filter((effect) => effect.type === type);
 }
 
 /** Returns a leader whose followers are up to date, and whose peer connections support keepalives. */
-function leader(pulses = true): Bench {
-  const bench = new Bench();
-  for (const peer of ['b', 'c']) bench.step({ type: 'bonded', peer: key(peer), boot: '1', pulses });
-  bench.lead();
-  bench.sync();
-  for (const peer of ['b', 'c']) bench.hear(peer, ack(2, 2));
-  bench.step({ type: 'turn-end' });
-  return bench;
+function leader(hasKeepalives = true): EngineHarness {
+  const harness = new EngineHarness();
+  for (const peer of ['b', 'c']) harness.step({ type: 'bonded', peer: key(peer), boot: '1', hasKeepalives });
+  harness.winElection();
+  harness.completeAllWrites();
+  for (const peer of ['b', 'c']) harness.receive(peer, ack(2, 2));
+  harness.step({ type: 'turn-end' });
+  return harness;
 }
 
 /** Sends and answers the next heartbeats. The followers in `agree` become quiescent. */
-function beats(bench: Bench, agree: readonly string[]): readonly Effect[] {
-  const effects = bench.tick();
+function exchangeHeartbeats(harness: EngineHarness, agree: readonly string[]): readonly Effect[] {
+  const effects = harness.tick();
   for (const peer of ['b', 'c']) {
-    for (const message of to(effects, peer)) {
+    for (const message of messagesTo(effects, peer)) {
       if (message.type !== 'heartbeat') continue;
-      const reply = beat(2, message.round, 2);
-      bench.hear(peer, agree.includes(peer) ? restful(reply) : reply);
+      const reply = heartbeatReply(2, message.round, 2);
+      harness.receive(peer, agree.includes(peer) ? quiescentHeartbeat(reply) : reply);
     }
   }
   return effects;
 }
 
 describe('the leader of an idle group', () => {
-  it('offers pulses instead of heartbeats, and sends no heartbeats to followers that agree', () => {
-    const bench = leader();
-    const asked = messages(beats(bench, ['b', 'c']));
+  it('offers keepalives instead of heartbeats, and sends no heartbeats to followers that agree', () => {
+    const harness = leader();
+    const asked = messages(exchangeHeartbeats(harness, ['b', 'c']));
     expect(asked.map((message) => message.type === 'heartbeat' && message.rest)).toEqual([true, true]);
-    const since = bench.now;
+    const since = harness.now;
     const done: Effect[] = [];
-    while (bench.now < since + 1_000) {
-      bench.now = bench.engine.nextDeadline();
+    while (harness.now < since + 1_000) {
+      harness.now = harness.engine.nextDeadline();
       for (const peer of ['b', 'c']) {
-        bench.step({ type: 'pulse', peer: key(peer), at: bench.now - TIMING.heartbeatMs });
+        harness.step({ type: 'keepalive', peer: key(peer), at: harness.now - TIMING.heartbeatMs });
       }
-      done.push(...bench.step({ type: 'tick' }));
+      done.push(...harness.step({ type: 'tick' }));
     }
-    expect(bench.engine.role).toBe('leader');
+    expect(harness.engine.role).toBe('leader');
     expect(messages(done)).toEqual([]);
     // The leader checks rarely, and renews the keepalives each time.
-    const looks = kinds(done, 'beat').length / 2;
+    const looks = kinds(done, 'send-keepalives').length / 2;
     expect(looks).toBeGreaterThan(10);
     expect(looks).toBeLessThan(1_000 / TIMING.heartbeatMs / 2);
   });
 
-  it('makes no offer to a follower that lags, or whose bond cannot pulse', () => {
-    expect(messages(beats(leader(false), [])).some((message) => 'rest' in message)).toBe(false);
-    const bench = leader();
-    bench.step({ type: 'propose', drafts: [{ kind: 2, payload: new Uint8Array(1) }] });
-    bench.sync();
-    bench.hear('b', ack(2, 3));
-    bench.step({ type: 'turn-end' });
-    const effects = bench.tick();
-    expect(to(effects, 'b').map((message) => 'rest' in message)).toEqual([true]);
-    expect(to(effects, 'c').map((message) => 'rest' in message)).toEqual([false]);
+  it('makes no offer to a follower that lags, or whose bond has no keepalives', () => {
+    expect(messages(exchangeHeartbeats(leader(false), [])).some((message) => 'rest' in message)).toBe(false);
+    const harness = leader();
+    harness.step({ type: 'propose', drafts: [{ kind: 2, payload: new Uint8Array(1) }] });
+    harness.completeAllWrites();
+    harness.receive('b', ack(2, 3));
+    harness.step({ type: 'turn-end' });
+    const effects = harness.tick();
+    expect(messagesTo(effects, 'b').map((message) => 'rest' in message)).toEqual([true]);
+    expect(messagesTo(effects, 'c').map((message) => 'rest' in message)).toEqual([false]);
   });
 
   it('resumes heartbeats on activity, and quiesces again when all followers have caught up', () => {
-    const bench = leader();
-    beats(bench, ['b', 'c']);
-    bench.tick();
-    bench.step({ type: 'propose', drafts: [{ kind: 2, payload: new Uint8Array(1) }] });
-    expect(bench.engine.nextDeadline() - bench.now).toBeLessThanOrEqual(TIMING.heartbeatMs);
-    bench.sync();
-    bench.hear('b', ack(2, 3));
-    bench.step({ type: 'turn-end' });
-    expect(to(bench.tick(), 'c').map(({ type }) => type)).toContain('heartbeat');
+    const harness = leader();
+    exchangeHeartbeats(harness, ['b', 'c']);
+    harness.tick();
+    harness.step({ type: 'propose', drafts: [{ kind: 2, payload: new Uint8Array(1) }] });
+    expect(harness.engine.nextDeadline() - harness.now).toBeLessThanOrEqual(TIMING.heartbeatMs);
+    harness.completeAllWrites();
+    harness.receive('b', ack(2, 3));
+    harness.step({ type: 'turn-end' });
+    expect(messagesTo(harness.tick(), 'c').map(({ type }) => type)).toContain('heartbeat');
   });
 
-  it('H9: starts a new round for a read, and does not accept a pulse as a reply', () => {
-    const bench = leader();
-    beats(bench, ['b', 'c']);
-    bench.step({ type: 'read', id: 1 });
-    const asked = bench.step({ type: 'turn-end' });
+  it('H9: starts a new round for a read, and does not accept a keepalive as a reply', () => {
+    const harness = leader();
+    exchangeHeartbeats(harness, ['b', 'c']);
+    harness.step({ type: 'read', id: 1 });
+    const asked = harness.step({ type: 'turn-end' });
     expect(messages(asked).map(({ type }) => type)).toEqual(['heartbeat', 'heartbeat']);
-    bench.now += 1;
-    for (const peer of ['b', 'c']) bench.step({ type: 'pulse', peer: key(peer), at: bench.now });
-    expect(kinds(bench.step({ type: 'tick' }), 'read-ready')).toEqual([]);
-    const [question] = to(asked, 'b');
+    harness.now += 1;
+    for (const peer of ['b', 'c']) harness.step({ type: 'keepalive', peer: key(peer), at: harness.now });
+    expect(kinds(harness.step({ type: 'tick' }), 'read-ready')).toEqual([]);
+    const [question] = messagesTo(asked, 'b');
     if (question?.type !== 'heartbeat') throw new Error('no heartbeat');
-    expect(kinds(bench.hear('b', beat(2, question.round, 2)), 'read-ready')).toHaveLength(1);
+    expect(kinds(harness.receive('b', heartbeatReply(2, question.round, 2)), 'read-ready')).toHaveLength(1);
   });
 
-  it('counts pulses at their time of arrival, and steps down without a quorum of them', () => {
-    const bench = leader();
-    beats(bench, ['b', 'c']);
-    const last = bench.now;
-    bench.now += TIMING.electionMinMs - 1;
-    bench.step({ type: 'pulse', peer: key('b'), at: last + 50 });
-    bench.step({ type: 'tick' });
-    expect(bench.engine.role).toBe('leader');
-    bench.now = last + 50 + TIMING.electionMinMs;
-    bench.step({ type: 'pulse', peer: key('b'), at: last + 50 });
-    bench.step({ type: 'tick' });
-    expect(bench.engine.role).toBe('follower');
+  it('counts keepalives at their time of arrival, and steps down without a quorum of them', () => {
+    const harness = leader();
+    exchangeHeartbeats(harness, ['b', 'c']);
+    const last = harness.now;
+    harness.now += TIMING.electionMinMs - 1;
+    harness.step({ type: 'keepalive', peer: key('b'), at: last + 50 });
+    harness.step({ type: 'tick' });
+    expect(harness.engine.role).toBe('leader');
+    harness.now = last + 50 + TIMING.electionMinMs;
+    harness.step({ type: 'keepalive', peer: key('b'), at: last + 50 });
+    harness.step({ type: 'tick' });
+    expect(harness.engine.role).toBe('follower');
   });
 
-  it('sends heartbeats to a follower that confirms no pulse, objects, or has a new bond', () => {
+  it('sends heartbeats to a follower that confirms no keepalive, objects, or has a new bond', () => {
     const silent = leader();
-    beats(silent, ['b', 'c']);
+    exchangeHeartbeats(silent, ['b', 'c']);
     silent.now += TIMING.electionMinMs / 2;
-    silent.step({ type: 'pulse', peer: key('b'), at: silent.now });
+    silent.step({ type: 'keepalive', peer: key('b'), at: silent.now });
     const asked = silent.step({ type: 'tick' });
-    expect([to(asked, 'b').length, to(asked, 'c').length]).toEqual([0, 1]);
+    expect([messagesTo(asked, 'b').length, messagesTo(asked, 'c').length]).toEqual([0, 1]);
 
     const objected = leader();
-    beats(objected, ['b', 'c']);
+    exchangeHeartbeats(objected, ['b', 'c']);
     objected.step({ type: 'objected', peer: key('c') });
     const now = objected.step({ type: 'tick' });
-    expect([to(now, 'b').length, to(now, 'c').length]).toEqual([0, 1]);
+    expect([messagesTo(now, 'b').length, messagesTo(now, 'c').length]).toEqual([0, 1]);
 
     const anew = leader();
-    beats(anew, ['b', 'c']);
-    anew.step({ type: 'bonded', peer: key('c'), boot: '2', pulses: true });
-    anew.hear('c', ack(2, 2));
+    exchangeHeartbeats(anew, ['b', 'c']);
+    anew.step({ type: 'bonded', peer: key('c'), boot: '2', hasKeepalives: true });
+    anew.receive('c', ack(2, 2));
     const next = anew.tick();
-    expect([to(next, 'b').length, to(next, 'c').length]).toEqual([0, 1]);
+    expect([messagesTo(next, 'b').length, messagesTo(next, 'c').length]).toEqual([0, 1]);
   });
 });
 
 describe('a follower in an idle group', () => {
-  function follower(): Bench {
-    const bench = new Bench();
-    bench.step({ type: 'bonded', peer: key('b'), boot: '1', pulses: true });
-    bench.hear('b', append(2, at(1, 1), [2], 2));
-    return bench;
+  function follower(): EngineHarness {
+    const harness = new EngineHarness();
+    harness.step({ type: 'bonded', peer: key('b'), boot: '1', hasKeepalives: true });
+    harness.receive('b', append(2, at(1, 1), [2], 2));
+    return harness;
   }
 
-  it('agrees, and holds no election while it receives pulses', () => {
-    const bench = follower();
-    const effects = bench.hear('b', restful(heartbeat(2, 2, 1, 2)));
-    expect(kinds(effects, 'rest')).toEqual([{ type: 'rest', under: key('b') }]);
+  it('agrees, and holds no election while it receives keepalives', () => {
+    const harness = follower();
+    const effects = harness.receive('b', quiescentHeartbeat(heartbeat(2, 2, 1, 2)));
+    expect(kinds(effects, 'quiesce')).toEqual([{ type: 'quiesce', under: key('b') }]);
     expect(messages(effects)).toMatchObject([{ type: 'heartbeat-reply', rest: true }]);
     for (let i = 0; i < 30; i++) {
-      bench.now = bench.engine.nextDeadline();
+      harness.now = harness.engine.nextDeadline();
       // The keepalive arrived some time ago, and is only reported now.
-      bench.step({ type: 'pulse', peer: key('b'), at: bench.now - TIMING.heartbeatMs });
-      expect(messages(bench.step({ type: 'tick' }))).toEqual([]);
+      harness.step({ type: 'keepalive', peer: key('b'), at: harness.now - TIMING.heartbeatMs });
+      expect(messages(harness.step({ type: 'tick' }))).toEqual([]);
     }
-    expect(bench.engine.view).toMatchObject({ role: 'follower', leader: key('b') });
-    const last = bench.now - TIMING.heartbeatMs;
-    bench.now = bench.engine.nextDeadline();
-    expect(bench.now - last).toBeLessThan(TIMING.electionMaxMs);
-    bench.step({ type: 'tick' });
-    expect(bench.engine.role).toBe('pre-candidate');
+    expect(harness.engine.view).toMatchObject({ role: 'follower', leader: key('b') });
+    const last = harness.now - TIMING.heartbeatMs;
+    harness.now = harness.engine.nextDeadline();
+    expect(harness.now - last).toBeLessThan(TIMING.electionMaxMs);
+    harness.step({ type: 'tick' });
+    expect(harness.engine.role).toBe('pre-candidate');
   });
 
-  it('H21: refuses its vote to others while pulses show that its leader is alive', () => {
-    const bench = follower();
-    bench.hear('b', restful(heartbeat(2, 2, 1, 2)));
-    bench.now += TIMING.electionMinMs;
-    bench.step({ type: 'pulse', peer: key('b'), at: bench.now - 1 });
+  it('H21: refuses its vote to others while keepalives show that its leader is alive', () => {
+    const harness = follower();
+    harness.receive('b', quiescentHeartbeat(heartbeat(2, 2, 1, 2)));
+    harness.now += TIMING.electionMinMs;
+    harness.step({ type: 'keepalive', peer: key('b'), at: harness.now - 1 });
     const asked = { type: 'pre-vote', term: 3 as Term, last: at(9, 2) } as const;
-    expect(messages(bench.hear('c', asked))).toMatchObject([{ type: 'pre-vote-reply', granted: false }]);
-    expect(messages(bench.hear('c', { ...asked, type: 'vote', transfer: false }))).toEqual([]);
-    expect(bench.engine.view.term).toBe(2);
+    expect(messages(harness.receive('c', asked))).toMatchObject([{ type: 'pre-vote-reply', granted: false }]);
+    expect(messages(harness.receive('c', { ...asked, type: 'vote', transfer: false }))).toEqual([]);
+    expect(harness.engine.view.term).toBe(2);
   });
 
-  it('ignores pulses from other nodes than its leader', () => {
-    const bench = follower();
-    bench.hear('b', restful(heartbeat(2, 2, 1, 2)));
-    const due = bench.engine.nextDeadline();
-    bench.now = due;
-    bench.step({ type: 'pulse', peer: key('c'), at: due });
-    bench.step({ type: 'tick' });
-    expect(bench.engine.role).toBe('pre-candidate');
-    bench.step({ type: 'pulse', peer: key('b'), at: due });
-    expect(bench.engine.role).toBe('pre-candidate');
+  it('ignores keepalives from other nodes than its leader', () => {
+    const harness = follower();
+    harness.receive('b', quiescentHeartbeat(heartbeat(2, 2, 1, 2)));
+    const due = harness.engine.nextDeadline();
+    harness.now = due;
+    harness.step({ type: 'keepalive', peer: key('c'), at: due });
+    harness.step({ type: 'tick' });
+    expect(harness.engine.role).toBe('pre-candidate');
+    harness.step({ type: 'keepalive', peer: key('b'), at: due });
+    expect(harness.engine.role).toBe('pre-candidate');
   });
 
   it('may agree as soon as it learns of a new leader', () => {
-    const bench = follower();
-    bench.step({ type: 'bonded', peer: key('c'), boot: '1', pulses: true });
-    const effects = bench.hear('c', restful(heartbeat(3, 2, 1, 2)));
-    expect(kinds(effects, 'rest')).toEqual([{ type: 'rest', under: key('c') }]);
+    const harness = follower();
+    harness.step({ type: 'bonded', peer: key('c'), boot: '1', hasKeepalives: true });
+    const effects = harness.receive('c', quiescentHeartbeat(heartbeat(3, 2, 1, 2)));
+    expect(kinds(effects, 'quiesce')).toEqual([{ type: 'quiesce', under: key('c') }]);
   });
 
   it.each([
-    ['lacks entries', (bench: Bench) => bench.hear('b', restful(heartbeat(2, 2, 1, 3)))],
+    [
+      'lacks entries',
+      (harness: EngineHarness) => harness.receive('b', quiescentHeartbeat(heartbeat(2, 2, 1, 3))),
+    ],
     [
       'has uncommitted entries',
-      (bench: Bench) => {
-        bench.hear('b', append(2, at(2, 2), [2], 2));
-        return bench.hear('b', restful(heartbeat(2, 2, 1, 3)));
+      (harness: EngineHarness) => {
+        harness.receive('b', append(2, at(2, 2), [2], 2));
+        return harness.receive('b', quiescentHeartbeat(heartbeat(2, 2, 1, 3)));
       },
     ],
     [
       'has entries that are not on its disk',
-      (bench: Bench) => {
-        bench.hear('b', append(2, at(2, 2), [2], 3), 'slow');
-        return bench.hear('b', restful(heartbeat(2, 3, 1, 3)), 'slow');
+      (harness: EngineHarness) => {
+        harness.receive('b', append(2, at(2, 2), [2], 3), 'slow');
+        return harness.receive('b', quiescentHeartbeat(heartbeat(2, 3, 1, 3)), 'slow');
       },
     ],
-    ['is not asked', (bench: Bench) => bench.hear('b', heartbeat(2, 2, 1, 2))],
+    ['is not asked', (harness: EngineHarness) => harness.receive('b', heartbeat(2, 2, 1, 2))],
     [
-      'has a bond that cannot pulse',
-      (bench: Bench) => {
-        bench.step({ type: 'bonded', peer: key('b'), boot: '1' });
-        return bench.hear('b', restful(heartbeat(2, 2, 1, 2)));
+      'has a bond that has no keepalives',
+      (harness: EngineHarness) => {
+        harness.step({ type: 'bonded', peer: key('b'), boot: '1' });
+        return harness.receive('b', quiescentHeartbeat(heartbeat(2, 2, 1, 2)));
       },
     ],
   ] as const)('does not agree if it %s', (_, ask) => {
     const effects = ask(follower());
-    expect(kinds(effects, 'rest')).toEqual([]);
+    expect(kinds(effects, 'quiesce')).toEqual([]);
     expect(messages(effects).some((message) => 'rest' in message)).toBe(false);
   });
 });

@@ -6,12 +6,12 @@ import {
   ack,
   append,
   at,
-  Bench,
-  beat,
+  EngineHarness,
   heartbeat,
+  heartbeatReply,
   messages,
+  messagesTo,
   persists,
-  to,
 } from '../support/engine-harness.ts';
 import { command, key } from '../support/members.ts';
 
@@ -30,58 +30,58 @@ const refusal = (term: number, prev: number, hint: { index: Index; term: Term })
 
 describe('replication (Raft §5.3)', () => {
   it('gives each command an index, and sends it with the previous entry’s cursor', () => {
-    const bench = new Bench({ log: [1] });
-    bench.lead();
-    bench.sync();
-    bench.hear('b', ack(2, 3));
-    const sent = to(bench.step({ type: 'propose', drafts: [command('x'), command('y')] }), 'b');
+    const harness = new EngineHarness({ log: [1] });
+    harness.winElection();
+    harness.completeAllWrites();
+    harness.receive('b', ack(2, 3));
+    const sent = messagesTo(harness.step({ type: 'propose', drafts: [command('x'), command('y')] }), 'b');
     expect(sent).toMatchObject([{ type: 'append', prev: at(3, 2), entries: [{ index: 4 }, { index: 5 }] }]);
   });
 
   it('refuses commands on a node that does not lead', () => {
-    const bench = new Bench();
-    expect(bench.step({ type: 'propose', drafts: [command('x')] })).toEqual([{ type: 'refused' }]);
-    bench.tick();
-    expect(bench.step({ type: 'propose', drafts: [command('x')] })).toEqual([{ type: 'refused' }]);
+    const harness = new EngineHarness();
+    expect(harness.step({ type: 'propose', drafts: [command('x')] })).toEqual([{ type: 'refused' }]);
+    harness.tick();
+    expect(harness.step({ type: 'propose', drafts: [command('x')] })).toEqual([{ type: 'refused' }]);
   });
 
   it('sends and writes in parallel, and acknowledges only what is on disk', () => {
-    const bench = new Bench();
-    const taken = bench.hear('b', append(2, at(1, 1), [2, 2]), 'slow');
+    const harness = new EngineHarness();
+    const taken = harness.receive('b', append(2, at(1, 1), [2, 2]), 'slow');
     expect(persists(taken)).toHaveLength(1);
     expect(messages(taken)).toEqual([]);
-    expect(messages(bench.complete())).toEqual([ack(2, 3)]);
+    expect(messages(harness.completeWrite())).toEqual([ack(2, 3)]);
   });
 
   it('acknowledges writes one by one when several are in flight', () => {
-    const bench = new Bench();
-    bench.hear('b', append(2, at(1, 1), [2]));
-    bench.hear('b', append(2, at(2, 2), [2]), 'slow');
-    bench.hear('b', append(2, at(3, 2), [2]), 'slow');
-    expect(messages(bench.complete())).toEqual([ack(2, 3)]);
-    expect(messages(bench.complete())).toEqual([ack(2, 4)]);
+    const harness = new EngineHarness();
+    harness.receive('b', append(2, at(1, 1), [2]));
+    harness.receive('b', append(2, at(2, 2), [2]), 'slow');
+    harness.receive('b', append(2, at(3, 2), [2]), 'slow');
+    expect(messages(harness.completeWrite())).toEqual([ack(2, 3)]);
+    expect(messages(harness.completeWrite())).toEqual([ack(2, 4)]);
   });
 
   it('refuses entries whose predecessor it lacks, with a hint', () => {
-    const bench = new Bench({ log: [1, 1, 2, 2] });
-    expect(messages(bench.hear('b', append(4, at(9, 3), [4])))).toMatchObject([
+    const harness = new EngineHarness({ log: [1, 1, 2, 2] });
+    expect(messages(harness.receive('b', append(4, at(9, 3), [4])))).toMatchObject([
       { refused: { prev: 9, hint: at(5, 2) } },
     ]);
-    expect(messages(bench.hear('b', append(4, at(5, 1), [4])))).toMatchObject([
+    expect(messages(harness.receive('b', append(4, at(5, 1), [4])))).toMatchObject([
       { refused: { prev: 5, hint: at(3, 1) } },
     ]);
-    expect(persists(bench.hear('b', append(4, at(5, 3), [4])))).toEqual([]);
+    expect(persists(harness.receive('b', append(4, at(5, 3), [4])))).toEqual([]);
   });
 
   it('refuses entries that are not contiguous', () => {
-    const bench = new Bench();
+    const harness = new EngineHarness();
     const good = append(2, at(1, 1), [2, 2]);
     for (const entries of [
       good.entries.slice(1),
       [...good.entries].reverse(),
       append(2, at(1, 1), [3]).entries,
     ]) {
-      const effects = bench.hear('b', { ...good, entries });
+      const effects = harness.receive('b', { ...good, entries });
       expect(persists(effects).flatMap((write) => write.entries)).toEqual([]);
       expect(messages(effects)).toEqual([]);
     }
@@ -124,26 +124,26 @@ describe('replication (Raft §5.3)', () => {
   });
 
   it('tolerates a duplicate append, and a late one', () => {
-    const bench = new Bench();
-    bench.hear('b', append(2, at(1, 1), [2, 2, 2]));
+    const harness = new EngineHarness();
+    harness.receive('b', append(2, at(1, 1), [2, 2, 2]));
     for (const late of [append(2, at(1, 1), [2, 2, 2]), append(2, at(1, 1), [2]), append(2, at(2, 2), [])]) {
-      const effects = bench.hear('b', late);
+      const effects = harness.receive('b', late);
       expect(persists(effects)).toEqual([]);
       expect(messages(effects)).toEqual([ack(2, 4)]);
     }
-    expect(bench.engine.view.last).toEqual(at(4, 2));
+    expect(harness.engine.view.last).toEqual(at(4, 2));
   });
 
   it('H1: truncates only from the first entry with a conflicting term', () => {
-    const bench = new Bench({ log: [1, 2, 2, 2], commit: 2 });
-    const effects = bench.hear('b', append(3, at(2, 1), [2, 3]), 'slow');
+    const harness = new EngineHarness({ log: [1, 2, 2, 2], commit: 2 });
+    const effects = harness.receive('b', append(3, at(2, 1), [2, 3]), 'slow');
     expect(persists(effects)).toMatchObject([{ truncateFrom: 4, entries: [{ index: 4, term: 3 }] }]);
-    expect(bench.engine.view.last).toEqual(at(4, 3));
+    expect(harness.engine.view.last).toEqual(at(4, 3));
   });
 
   it('H1: deletes nothing for a probe, a heartbeat, a refusal, or entries that it already has', () => {
-    const bench = new Bench({ log: [1, 1, 2, 2, 2] });
-    const last = bench.engine.view.last;
+    const harness = new EngineHarness({ log: [1, 1, 2, 2, 2] });
+    const last = harness.engine.view.last;
     for (const message of [
       append(3, at(3, 1), []),
       append(3, at(4, 3), []),
@@ -152,8 +152,8 @@ describe('replication (Raft §5.3)', () => {
       heartbeat(3, 0, 1, 3),
       heartbeat(3, 3, 2, 3),
     ]) {
-      for (const write of persists(bench.hear('b', message))) expect(write.truncateFrom).toBeNull();
-      expect(bench.engine.view.last).toEqual(last);
+      for (const write of persists(harness.receive('b', message))) expect(write.truncateFrom).toBeNull();
+      expect(harness.engine.view.last).toEqual(last);
     }
   });
 
@@ -168,71 +168,71 @@ describe('replication (Raft §5.3)', () => {
   });
 
   it('acknowledges no more than its log has, even if a leader contradicts itself', () => {
-    const bench = new Bench();
-    bench.hear('b', append(3, at(1, 1), [2, 2, 2]));
-    expect(bench.engine.view.verified).toBe(4);
-    expect(messages(bench.hear('b', append(3, at(1, 1), [3])))).toMatchObject([{ match: 2 }]);
-    expect(bench.engine.view).toMatchObject({ last: at(2, 3), verified: 2 });
+    const harness = new EngineHarness();
+    harness.receive('b', append(3, at(1, 1), [2, 2, 2]));
+    expect(harness.engine.view.verified).toBe(4);
+    expect(messages(harness.receive('b', append(3, at(1, 1), [3])))).toMatchObject([{ match: 2 }]);
+    expect(harness.engine.view).toMatchObject({ last: at(2, 3), verified: 2 });
   });
 
   it('H22: stops rather than truncate committed entries', () => {
-    const bench = new Bench({ log: [1, 1, 1], commit: 3 });
-    expect(() => bench.hear('b', append(2, at(3, 2), [2]))).toThrow(/contradicts committed entry 3/);
-    const other = new Bench({ log: [1, 1, 1], commit: 3 });
-    expect(() => other.hear('b', append(2, at(1, 1), [2]))).toThrow(/committed/);
+    const harness = new EngineHarness({ log: [1, 1, 1], commit: 3 });
+    expect(() => harness.receive('b', append(2, at(3, 2), [2]))).toThrow(/contradicts committed entry 3/);
+    const other = new EngineHarness({ log: [1, 1, 1], commit: 3 });
+    expect(() => other.receive('b', append(2, at(1, 1), [2]))).toThrow(/committed/);
   });
 
   it('H36: infers nothing from a commit index of 0 at a restart', () => {
-    const bench = new Bench({ log: [1, 1, 1], commit: 0 });
-    expect(messages(bench.hear('b', heartbeat(2, 0, 1, 4)))).toMatchObject([{ match: 0, received: 0 }]);
-    expect(bench.engine.view.last.index).toBe(4);
+    const harness = new EngineHarness({ log: [1, 1, 1], commit: 0 });
+    expect(messages(harness.receive('b', heartbeat(2, 0, 1, 4)))).toMatchObject([{ match: 0, received: 0 }]);
+    expect(harness.engine.view.last.index).toBe(4);
     // Probing then finds the match point, and the acknowledged tail is intact.
-    expect(messages(bench.hear('b', append(2, at(4, 1), [])))).toMatchObject([{ match: 4 }]);
+    expect(messages(harness.receive('b', append(2, at(4, 1), [])))).toMatchObject([{ match: 4 }]);
   });
 
   it('H36: keeps an acknowledged tail when a hint places the join too low', () => {
-    const bench = new Bench({ log: [1, 1, 1, 1, 1] });
+    const harness = new EngineHarness({ log: [1, 1, 1, 1, 1] });
     for (const message of [append(2, at(1, 1), [1]), append(2, at(2, 1), [1, 1])]) {
-      for (const write of persists(bench.hear('b', message))) expect(write.truncateFrom).toBeNull();
+      for (const write of persists(harness.receive('b', message))) expect(write.truncateFrom).toBeNull();
     }
-    expect(bench.engine.view.last).toEqual(at(6, 1));
+    expect(harness.engine.view.last).toEqual(at(6, 1));
   });
 
   it('trusts no hint, and no match beyond its log', () => {
-    const bench = new Bench({ log: [1, 1, 1] });
-    bench.lead();
-    bench.sync();
-    bench.hear('b', refusal(2, 4, at(99, 99)));
-    bench.hear('b', refusal(2, 3, at(0, 0)));
-    expect(bench.engine.view.matchOf(key('b'))).toBe(0);
-    bench.hear('b', ack(2, 99));
-    expect(bench.engine.view.matchOf(key('b'))).toBe(0);
-    expect(bench.engine.commit).toBe(1);
+    const harness = new EngineHarness({ log: [1, 1, 1] });
+    harness.winElection();
+    harness.completeAllWrites();
+    harness.receive('b', refusal(2, 4, at(99, 99)));
+    harness.receive('b', refusal(2, 3, at(0, 0)));
+    expect(harness.engine.view.matchOf(key('b'))).toBe(0);
+    harness.receive('b', ack(2, 99));
+    expect(harness.engine.view.matchOf(key('b'))).toBe(0);
+    expect(harness.engine.commit).toBe(1);
   });
 
   it('handles late refusals without moving back behind the match index', () => {
-    const bench = new Bench({ log: [1, 1, 1] });
-    bench.lead();
-    bench.sync();
-    bench.hear('b', ack(2, 5));
-    expect(to(bench.hear('b', refusal(2, 2, at(0, 0))), 'b')).toEqual([]);
-    bench.hear('b', refusal(2, 7, at(1, 1)));
-    const [asked] = to(bench.step({ type: 'propose', drafts: [command('x')] }), 'b');
+    const harness = new EngineHarness({ log: [1, 1, 1] });
+    harness.winElection();
+    harness.completeAllWrites();
+    harness.receive('b', ack(2, 5));
+    expect(messagesTo(harness.receive('b', refusal(2, 2, at(0, 0))), 'b')).toEqual([]);
+    harness.receive('b', refusal(2, 7, at(1, 1)));
+    const [asked] = messagesTo(harness.step({ type: 'propose', drafts: [command('x')] }), 'b');
     expect(asked === undefined || (asked.type === 'append' && asked.prev.index >= 5)).toBe(true);
   });
 
   it('H42: forgets a peer’s progress when it returns with another boot nonce', () => {
-    const bench = new Bench();
-    bench.lead();
-    bench.sync();
-    bench.hear('b', ack(2, 2));
-    expect(bench.engine.view.matchOf(key('b'))).toBe(2);
-    bench.step({ type: 'unbonded', peer: key('b') });
-    bench.step({ type: 'bonded', peer: key('b'), boot: '1' });
-    expect(bench.engine.view.matchOf(key('b'))).toBe(2);
-    bench.step({ type: 'bonded', peer: key('b'), boot: '2' });
-    expect(bench.engine.view.matchOf(key('b'))).toBe(0);
-    expect(bench.engine.commit).toBe(2);
+    const harness = new EngineHarness();
+    harness.winElection();
+    harness.completeAllWrites();
+    harness.receive('b', ack(2, 2));
+    expect(harness.engine.view.matchOf(key('b'))).toBe(2);
+    harness.step({ type: 'unbonded', peer: key('b') });
+    harness.step({ type: 'bonded', peer: key('b'), boot: '1' });
+    expect(harness.engine.view.matchOf(key('b'))).toBe(2);
+    harness.step({ type: 'bonded', peer: key('b'), boot: '2' });
+    expect(harness.engine.view.matchOf(key('b'))).toBe(0);
+    expect(harness.engine.commit).toBe(2);
   });
 
   it('H10: serves the uncommitted tail although no follower has all of it', () => {
@@ -245,19 +245,19 @@ describe('replication (Raft §5.3)', () => {
     cluster.heal();
     for (const other of ['b', 'c']) cluster.bond('a', other);
     cluster.run(30);
-    for (const node of cluster.up) expect(node.engine.commit).toBe(3);
+    for (const node of cluster.liveNodes) expect(node.engine.commit).toBe(3);
   });
 
   it('sends the log to a member that lost its disk, and does not count it for the quorum', () => {
-    const bench = new Bench();
-    bench.lead();
-    bench.sync();
-    const born = bench.step({ type: 'bonded', peer: key('b', 1), boot: '1' });
-    expect(born.some((effect) => effect.type === 'send' && effect.to === key('b', 1))).toBe(true);
-    bench.step({ type: 'message', from: key('b', 1), message: ack(2, 2) });
-    bench.step({ type: 'message', from: key('b', 1), message: beat(2, 1, 2) });
-    expect(bench.engine.commit).toBe(1);
-    const stranger = bench.step({ type: 'bonded', peer: key('z'), boot: '1' });
+    const harness = new EngineHarness();
+    harness.winElection();
+    harness.completeAllWrites();
+    const genesisEntry = harness.step({ type: 'bonded', peer: key('b', 1), boot: '1' });
+    expect(genesisEntry.some((effect) => effect.type === 'send' && effect.to === key('b', 1))).toBe(true);
+    harness.step({ type: 'message', from: key('b', 1), message: ack(2, 2) });
+    harness.step({ type: 'message', from: key('b', 1), message: heartbeatReply(2, 1, 2) });
+    expect(harness.engine.commit).toBe(1);
+    const stranger = harness.step({ type: 'bonded', peer: key('z'), boot: '1' });
     expect(messages(stranger)).toEqual([]);
   });
 

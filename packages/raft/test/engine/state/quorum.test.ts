@@ -10,15 +10,15 @@ import {
   quorumValue,
   votersOf,
 } from '../../../src/engine/state/quorum.ts';
-import { configuration, key, namesOf } from '../support/members.ts';
+import { configuration, key, nodeNames } from '../support/members.ts';
 import {
-  committedByTrial,
+  bruteForceCommitIndex,
+  bruteForceVoteOutcome,
   majorityOfEach,
-  outcomeByTrial,
   type VoteOutcome,
 } from '../support/quorum-oracle.ts';
 
-const NAMES = namesOf(7);
+const NAMES = nodeNames(7);
 const subset = fc.subarray(NAMES);
 const configurations = fc
   .tuple(fc.subarray(NAMES, { minLength: 1 }), subset, subset)
@@ -126,7 +126,7 @@ function* allConfigurations(names: readonly string[]): Generator<Configuration> 
   }
 }
 
-function outcomeOf(of: Configuration, votes: ReadonlyMap<MemberKey, boolean>): VoteOutcome {
+function tallyVotes(of: Configuration, votes: ReadonlyMap<MemberKey, boolean>): VoteOutcome {
   const won = hasQuorum(of, (member) => votes.get(member) === true);
   const lost = quorumIsLost(of, (member) => votes.get(member) === false);
   if (won && lost) throw new Error('an election is both won and lost');
@@ -145,7 +145,7 @@ function mustAgree(
 }
 
 describe('quorums compared with their definition (Raft §5.3, §5.2, §6)', () => {
-  const small = namesOf(4);
+  const small = nodeNames(4);
   const large = Array.from({ length: 12 }, (_, i) => `m${i}`);
   const joint = fc
     .tuple(fc.subarray(large, { minLength: 1 }), fc.subarray(large))
@@ -158,7 +158,7 @@ describe('quorums compared with their definition (Raft §5.3, §5.2, §6)', () =
         const match = (member: MemberKey): number => matches.get(member) ?? 0;
         mustAgree(
           quorumIndex(of, (member) => match(member) as Index),
-          committedByTrial(of, match, 3),
+          bruteForceCommitIndex(of, match, 3),
           of,
           matches,
         );
@@ -175,7 +175,7 @@ describe('quorums compared with their definition (Raft §5.3, §5.2, §6)', () =
       fc.property(joint, matches, (of, values) => {
         const given = new Map(large.map((name, i) => [key(name), values[i] ?? 0]));
         const match = (member: MemberKey): number => given.get(member) ?? 0;
-        expect(quorumValue(of, match)).toBe(committedByTrial(of, match, Math.max(...values)));
+        expect(quorumValue(of, match)).toBe(bruteForceCommitIndex(of, match, Math.max(...values)));
       }),
     );
   });
@@ -186,7 +186,7 @@ describe('quorums compared with their definition (Raft §5.3, §5.2, §6)', () =
       for (const answers of assignments(votersOf(of), ['yes', 'no', 'none'])) {
         const votes = new Map<MemberKey, boolean>();
         for (const [member, answer] of answers) if (answer !== 'none') votes.set(member, answer === 'yes');
-        mustAgree(outcomeOf(of, votes), outcomeByTrial(of, votes), of, answers);
+        mustAgree(tallyVotes(of, votes), bruteForceVoteOutcome(of, votes), of, answers);
         cases += 1;
       }
     }
@@ -202,7 +202,7 @@ describe('quorums compared with their definition (Raft §5.3, §5.2, §6)', () =
           const vote = given[i] ?? null;
           if (vote !== null) votes.set(key(name), vote);
         }
-        expect(outcomeOf(of, votes)).toBe(outcomeByTrial(of, votes));
+        expect(tallyVotes(of, votes)).toBe(bruteForceVoteOutcome(of, votes));
       }),
     );
   });

@@ -2,11 +2,11 @@ import type { Anchor, Cursor, Index, Term, TermStart } from '@smalti/core';
 import type { Effect } from '../../../src/engine/io.ts';
 import type { CatchUp, Message } from '../../../src/engine/messages.ts';
 import { at } from './engine-harness.ts';
-import { configuration, logOf } from './members.ts';
+import { configuration, createLog } from './members.ts';
 
 const voters = configuration(['a', 'b', 'c']);
 
-export interface Asked {
+export interface CatchUpOptions {
   readonly term: number;
   /** The leader's log after entry 1. */
   readonly log: readonly number[];
@@ -20,10 +20,10 @@ export interface Asked {
   readonly anchor?: Anchor;
 }
 
-export function catchUp(asked: Asked): CatchUp {
+export function catchUp(asked: CatchUpOptions): CatchUp {
   const { term, log, position } = asked;
   const since = asked.since ?? at(1, 1);
-  const entries = logOf(voters, log);
+  const entries = createLog(voters, log);
   const termOf = (index: number): Term => entries[index - 1]?.term ?? (0 as Term);
   const rows: TermStart[] = [];
   for (const entry of entries.slice(since.index, asked.through)) {
@@ -54,7 +54,7 @@ export function refusalOf(effects: readonly Effect[]): string | null {
 }
 
 /** Returns the reasons why sync sessions ended. */
-export function over(effects: readonly Effect[]): string[] {
+export function sessionEndReasons(effects: readonly Effect[]): string[] {
   return effects.flatMap((effect) => (effect.type === 'session-over' ? [effect.why] : []));
 }
 

@@ -28,7 +28,7 @@ export class Chaos {
   readonly #rough: boolean;
   readonly #checkpoints: boolean;
   #proposals = 0;
-  #troubled: boolean;
+  #injectsFaults: boolean;
 
   constructor(options: ChaosOptions) {
     this.#random = new SimRandom(`chaos ${options.size} ${options.seed}`);
@@ -47,29 +47,29 @@ export class Chaos {
       },
     });
     this.#names = [...this.cluster.nodes.keys()];
-    this.#troubled = false;
+    this.#injectsFaults = false;
     const { cluster } = this;
-    cluster.fate = () => this.#fate();
+    cluster.deliveryDelays = () => this.#deliveryDelays();
     if (this.#rough) cluster.fetchEvery = () => this.#random.pick([1, 3, 3, 20, 150]);
-    cluster.wallOf = (name) => (name === 'b' ? 5000 : 0);
+    cluster.wallOffsetOf = (name) => (name === 'b' ? 5000 : 0);
     for (let i = 0; i < (options.events ?? 120); i++) {
-      this.#event();
+      this.#runRandomEvent();
       cluster.run(this.#random.chance(0.7) ? this.#random.between(0, 12) : this.#random.between(0, 120));
     }
     this.#heal();
-    this.#recovers();
+    this.#checkRecovery();
   }
 
-  #fate(): readonly number[] {
+  #deliveryDelays(): readonly number[] {
     const random = this.#random;
-    if (!this.#troubled) return [random.between(0.2, 3)];
-    if (this.#rough) return this.#roughFate();
+    if (!this.#injectsFaults) return [random.between(0.2, 3)];
+    if (this.#rough) return this.#roughDeliveryDelays();
     if (random.chance(0.08)) return [];
     const delay = random.chance(0.1) ? random.between(0, 150) : random.between(0.2, 10);
     return random.chance(0.05) ? [delay, delay + random.between(0, 60)] : [delay];
   }
 
-  #roughFate(): readonly number[] {
+  #roughDeliveryDelays(): readonly number[] {
     const random = this.#random;
     if (random.chance(0.12)) return [];
     const delay = random.chance(0.3) ? random.between(0, 250) : random.between(0.2, 10);
@@ -78,7 +78,7 @@ export class Chaos {
       : [delay];
   }
 
-  #event(): void {
+  #runRandomEvent(): void {
     const random = this.#random;
     const { cluster } = this;
     const name = random.pick(this.#names);
@@ -91,13 +91,13 @@ export class Chaos {
     if (roll < 20) this.#propose();
     else if (roll < 32) this.#propose(cluster.leader);
     else if (roll < 50) this.#read(node);
-    else if (roll < 56) this.#cutSomething();
+    else if (roll < 56) this.#injectPartition();
     else if (roll < 62) cluster.heal();
     else if (roll < 67) this.#crashOrRestart(node);
     else if (roll < 71) this.#pauseOrResume(node);
-    else if (roll < 80) this.#troubleDisk(node);
+    else if (roll < 80) this.#injectDiskFault(node);
     else if (roll < 84) cluster.bond(name, random.pick(this.#names.filter((other) => other !== name)));
-    else if (roll < 88) this.#troubled = random.chance(0.7);
+    else if (roll < 88) this.#injectsFaults = random.chance(0.7);
     else if (roll < 90) this.#stepDown(node);
     else this.#propose(cluster.leader);
   }
@@ -137,7 +137,7 @@ export class Chaos {
     }
   }
 
-  #cutSomething(): void {
+  #injectPartition(): void {
     const random = this.#random;
     const names = random.shuffle(this.#names);
     const [from, to] = names;
@@ -166,11 +166,11 @@ export class Chaos {
     else if (node.alive) this.cluster.pause(node.name);
   }
 
-  #troubleDisk(node: TestNode): void {
+  #injectDiskFault(node: TestNode): void {
     const random = this.#random;
     const { disk } = node;
     if (!node.alive || node.paused) return;
-    if (disk.full) this.cluster.spaceBack(node.name);
+    if (disk.full) this.cluster.freeDiskSpace(node.name);
     else if (disk.held && random.chance(0.5)) this.cluster.release(node.name);
     else if (disk.held && disk.pending.length > 0) this.cluster.flush(node.name);
     else {
@@ -183,24 +183,24 @@ export class Chaos {
 
   #heal(): void {
     const { cluster } = this;
-    this.#troubled = false;
+    this.#injectsFaults = false;
     cluster.fetchEvery = () => 3;
     cluster.heal();
     for (const node of cluster.nodes.values()) {
       node.disk.delayMs = 1;
       if (node.paused) cluster.resume(node.name);
       if (!node.alive) cluster.restart(node.name);
-      if (node.disk.full) cluster.spaceBack(node.name);
+      if (node.disk.full) cluster.freeDiskSpace(node.name);
       cluster.release(node.name);
     }
   }
 
-  #recovers(): void {
+  #checkRecovery(): void {
     const { cluster } = this;
     const before = cluster.checker.committed.length;
     const deadline = cluster.now + 10 * TIMING.electionMaxMs;
-    while (cluster.checker.committed.length <= before || !this.#settled()) {
-      if (cluster.now > deadline) throw new Error(`nothing comes of it: ${this.#state()}`);
+    while (cluster.checker.committed.length <= before || !this.#hasConverged()) {
+      if (cluster.now > deadline) throw new Error(`nothing comes of it: ${this.#describeState()}`);
       cluster.run(20);
       if (cluster.leader !== undefined) this.#propose(cluster.leader);
       cluster.run(20);
@@ -208,12 +208,12 @@ export class Chaos {
   }
 
   /** Returns true once every node has the leader's log and has acknowledged it. */
-  #settled(): boolean {
-    const { leader, up } = this.cluster;
-    return leader !== undefined && up.every((node) => node.engine.commit >= leader.engine.commit);
+  #hasConverged(): boolean {
+    const { leader, liveNodes } = this.cluster;
+    return leader !== undefined && liveNodes.every((node) => node.engine.commit >= leader.engine.commit);
   }
 
-  #state(): string {
+  #describeState(): string {
     const all = [...this.cluster.nodes.values()];
     return all
       .map(

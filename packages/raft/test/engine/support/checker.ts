@@ -1,8 +1,8 @@
 import { type Configuration, type Entry, type HardState, keyOf, type MemberKey } from '@smalti/core';
 import type { Effect, Input } from '../../../src/engine/io.ts';
-import { configurationOf } from '../../../src/engine/log/log.ts';
+import { decodeEntryConfiguration } from '../../../src/engine/log/log.ts';
 import type { Message } from '../../../src/engine/messages.ts';
-import type { Fresh } from '../../../src/engine/state/substates.ts';
+import type { StalenessBound } from '../../../src/engine/state/substates.ts';
 import { checkChange, checkInForce, wasVoter } from './configuration-checks.ts';
 import { majorityOfEach } from './quorum-oracle.ts';
 import { checkSession, checkVerified } from './session-checks.ts';
@@ -17,7 +17,7 @@ export class Checker {
    * For each (index, term), the only entry seen there and the term of the preceding entry. If both are unique, all logs match by
    * induction (Raft §5.3).
    */
-  readonly #known = new Map<string, { frame: Uint8Array; before: number }>();
+  readonly #seenEntries = new Map<string, { frame: Uint8Array; before: number }>();
   /** Entry `i` is at `i - 1`. */
   readonly committed: Entry[] = [];
   /** The term in which each entry was committed. */
@@ -29,15 +29,15 @@ export class Checker {
    * that time.
    */
   readonly #committedAt = new Map<string, Map<number, number>>();
-  readonly #freshest = new Map<TestNode, Fresh>();
+  readonly #freshest = new Map<TestNode, StalenessBound>();
   /** The number of times that an engine reported a staleness bound. */
-  fresh = 0;
+  stalenessBoundCount = 0;
   /** The granted votes, by candidate and term. The value is true if the voter was not recovering from possible log loss. */
   readonly #votes = new Map<string, Map<MemberKey, boolean>>();
   /** Nodes that have rejected a pre-vote. A node that rejected a candidate with missing entries may lead briefly, even as a non-voter. */
   readonly #refusers = new Set<MemberKey>();
   /** The node's active configuration before the current step. This configuration decides the quorum for commits in that step. */
-  #inForce: Configuration | null = null;
+  #activeConfiguration: Configuration | null = null;
   /** True if the step changes the node's configuration. */
   #changes = false;
 
@@ -56,29 +56,29 @@ export class Checker {
     const seen = this.#committedAt.get(life) ?? new Map<number, number>();
     this.#committedAt.set(life, seen);
     if (!seen.has(node.clock)) seen.set(node.clock, this.committed.length);
-    this.#inForce = node.engine.view.configuration;
+    this.#activeConfiguration = node.engine.view.configuration;
     this.#changes = false;
     if (input.type === 'read')
       this.#readsAskedAt.set(`${node.key}/${node.boot}/${input.id}`, this.committed.length);
   }
 
   /** Checks an effect before it is carried out. */
-  effect(node: TestNode, effect: Effect): void {
+  checkEffect(node: TestNode, effect: Effect): void {
     switch (effect.type) {
       case 'persist':
-        this.#persist(node, effect);
+        this.#checkPersist(node, effect);
         return;
       case 'reset':
-        this.#reset(node, effect);
+        this.#checkReset(node, effect);
         return;
       case 'send':
-        this.#send(node, effect.to, effect.message);
+        this.#checkSend(node, effect.to, effect.message);
         return;
       case 'commit':
-        this.#commit(node, effect.index);
+        this.#checkCommit(node, effect.index);
         return;
       case 'role':
-        if (effect.role === 'leader') this.#leads(node, effect.term);
+        if (effect.role === 'leader') this.#checkNewLeader(node, effect.term);
         return;
       case 'read-ready': {
         const asked = this.#readsAskedAt.get(`${node.key}/${node.boot}/${effect.id}`);
@@ -112,19 +112,22 @@ export class Checker {
   }
 
   #checkFresh(node: TestNode): void {
-    const { fresh } = node.engine;
-    if (fresh === null || fresh === this.#freshest.get(node)) return;
-    this.#freshest.set(node, fresh);
-    this.fresh += 1;
-    const committed = this.#committedAt.get(`${node.key}/${node.boot}`)?.get(fresh.at);
-    must(committed !== undefined, `${node.name} counts freshness from ${fresh.at}, when it did nothing`);
+    const { stalenessBound } = node.engine;
+    if (stalenessBound === null || stalenessBound === this.#freshest.get(node)) return;
+    this.#freshest.set(node, stalenessBound);
+    this.stalenessBoundCount += 1;
+    const committed = this.#committedAt.get(`${node.key}/${node.boot}`)?.get(stalenessBound.at);
     must(
-      fresh.index >= committed,
-      `${node.name} takes ${fresh.index} for all as of ${fresh.at}: ${committed} was committed`,
+      committed !== undefined,
+      `${node.name} counts freshness from ${stalenessBound.at}, when it did nothing`,
+    );
+    must(
+      stalenessBound.index >= committed,
+      `${node.name} takes ${stalenessBound.index} for all as of ${stalenessBound.at}: ${committed} was committed`,
     );
   }
 
-  #persist(node: TestNode, write: Extract<Effect, { type: 'persist' }>): void {
+  #checkPersist(node: TestNode, write: Extract<Effect, { type: 'persist' }>): void {
     must(
       write.truncateFrom === null || write.truncateFrom > node.committed,
       `${node.name} cuts what is committed`,
@@ -132,11 +135,11 @@ export class Checker {
     must(write.truncateFrom === null || node.engine.role !== 'leader', `${node.name} leads and cuts its log`);
     this.#changes ||= write.truncateFrom !== null;
     for (const entry of write.entries) {
-      if (configurationOf(entry) !== null) this.#changes = true;
+      if (decodeEntryConfiguration(entry) !== null) this.#changes = true;
       const before = node.engine.termAt((entry.index - 1) as Entry['index']) ?? -1;
       const name = `${entry.index}.${entry.term}`;
-      const known = this.#known.get(name);
-      if (known === undefined) this.#known.set(name, { frame: entry.frame, before });
+      const known = this.#seenEntries.get(name);
+      if (known === undefined) this.#seenEntries.set(name, { frame: entry.frame, before });
       else {
         must(
           known.before === before,
@@ -149,7 +152,10 @@ export class Checker {
   }
 
   /** Checks a reset of the log to a checkpoint: the node must lose no committed entry and no vote. */
-  #reset(node: TestNode, { cursor, hardState, configuration }: Extract<Effect, { type: 'reset' }>): void {
+  #checkReset(
+    node: TestNode,
+    { cursor, hardState, configuration }: Extract<Effect, { type: 'reset' }>,
+  ): void {
     const { index, term } = cursor;
     const output = `${node.name} installs ${index}.${term}`;
     must(this.committed[index - 1]?.term === term, `${output}, which is not committed`);
@@ -174,7 +180,7 @@ export class Checker {
   }
 
   /** The term and vote must be durable before a message of that term is sent, and an entry before it is acknowledged. */
-  #send(node: TestNode, to: MemberKey, message: Message): void {
+  #checkSend(node: TestNode, to: MemberKey, message: Message): void {
     const { hardState, durable } = node.disk;
     if (message.type === 'pre-vote-reply' && !message.granted) this.#refusers.add(node.key);
     const preVote = message.type === 'pre-vote' || (message.type === 'pre-vote-reply' && message.granted);
@@ -208,7 +214,7 @@ export class Checker {
     }
   }
 
-  #commit(node: TestNode, index: number): void {
+  #checkCommit(node: TestNode, index: number): void {
     must(index > node.committed, `${node.name} goes back to commit ${index} from ${node.committed}`);
     for (let i = node.committed + 1; i <= index; i++) {
       const entry = node.disk.durable[i - 1];
@@ -224,7 +230,8 @@ export class Checker {
       // Count the copies of the entry at the commit index: a disk that holds it also holds the earlier entries.
       const counted = node.disk.durable[index - 1] ?? entry;
       const held =
-        this.#inForce !== null && majorityOfEach(this.#inForce, (key) => this.#holds(key, counted));
+        this.#activeConfiguration !== null &&
+        majorityOfEach(this.#activeConfiguration, (key) => this.#hasOnDisk(key, counted));
       must(held, `${node.name} commits ${i}.${entry.term}, which no majority has on disk`);
       this.committed.push(entry);
       this.#committedIn.push(node.engine.view.term);
@@ -232,11 +239,12 @@ export class Checker {
   }
 
   /** Checks the entries that a leader has just appended. The write is already reflected in its log. */
-  written(node: TestNode, write: Write): void {
+  checkAppended(node: TestNode, write: Write): void {
     if (node.engine.role !== 'leader' || write.type === 'reset') return;
     for (const entry of write.entries) {
       const own = entry.term === node.engine.view.term && entry.index > 1;
-      if (own && configurationOf(entry) !== null) checkChange(node, entry, (key, of) => this.#holds(key, of));
+      if (own && decodeEntryConfiguration(entry) !== null)
+        checkChange(node, entry, (key, of) => this.#hasOnDisk(key, of));
     }
   }
 
@@ -247,14 +255,14 @@ export class Checker {
     return votes;
   }
 
-  #holds(key: MemberKey, entry: Entry): boolean {
+  #hasOnDisk(key: MemberKey, entry: Entry): boolean {
     for (const node of this.#nodes.values()) {
       if (node.key === key) return node.disk.durable[entry.index - 1]?.term === entry.term;
     }
     return false;
   }
 
-  #leads(node: TestNode, term: number): void {
+  #checkNewLeader(node: TestNode, term: number): void {
     const other = this.#leaders.get(term);
     must(other === undefined || other === node.key, `${other} and ${node.key} lead term ${term}`);
     this.#leaders.set(term, node.key);

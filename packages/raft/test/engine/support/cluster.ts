@@ -9,13 +9,13 @@ import {
   anchorAt,
   command,
   configuration,
+  createEngineOptions,
+  createLog,
   deepFreeze,
   hardState,
   key,
-  logOf,
   nameOf,
-  namesOf,
-  optionsOf,
+  nodeNames,
   TIMING,
 } from './members.ts';
 import { TestDisk, type Write } from './test-disk.ts';
@@ -45,13 +45,13 @@ export class Cluster {
   now = 0;
   readonly nodes = new Map<string, TestNode>();
   readonly checker: Checker;
-  fate: DeliveryPlan = () => [LATENCY_MS];
+  deliveryDelays: DeliveryPlan = () => [LATENCY_MS];
   /** Whether sync sessions make progress. */
   fetches = true;
   /** How long a sync session waits between two attempts. */
   fetchEvery: () => number = () => 3;
   /** Returns the offset of a node's wall clock from virtual time. */
-  wallOf: (name: string) => number = () => 1_000_000;
+  wallOffsetOf: (name: string) => number = () => 1_000_000;
   /** Every message sent, in order. */
   readonly sent: { at: number; from: string; to: string; message: Message }[] = [];
   readonly #timeline = new Timeline();
@@ -60,14 +60,14 @@ export class Cluster {
   readonly #bonds = new Map<string, number>();
 
   constructor(options: ClusterOptions = {}) {
-    const names = namesOf(options.size ?? 3);
+    const names = nodeNames(options.size ?? 3);
     const voters = options.genesis ?? configuration(names);
     for (const [i, name] of names.entries()) {
-      const entries = logOf(voters, options.logs?.[name] ?? []);
+      const entries = createLog(voters, options.logs?.[name] ?? []);
       const disk = new TestDisk(hardState(entries.at(-1)?.term ?? 1, null, 1), entries);
       const seed = (options.seed ?? 1) * 1000 + i;
       const tuned = (self: MemberKey, boot: number): EngineOptions =>
-        optionsOf(self, seed + boot * 101, options.tune);
+        createEngineOptions(self, seed + boot * 101, options.tune);
       this.nodes.set(name, new TestNode(name, disk, tuned));
     }
     this.checker = new Checker(this.nodes);
@@ -80,13 +80,13 @@ export class Cluster {
     return node;
   }
 
-  get up(): TestNode[] {
+  get liveNodes(): TestNode[] {
     return [...this.nodes.values()].filter((node) => node.alive && !node.paused);
   }
 
   /** The leader of the highest term, if there is one. */
   get leader(): TestNode | undefined {
-    const leaders = this.up.filter((node) => node.engine.role === 'leader');
+    const leaders = this.liveNodes.filter((node) => node.engine.role === 'leader');
     return leaders.sort((a, b) => b.engine.view.term - a.engine.view.term)[0];
   }
 
@@ -122,16 +122,16 @@ export class Cluster {
    * not check the outcome.
    */
   campaign(name: string): void {
-    const others = this.up.filter((node) => node.name !== name && node.engine.role !== 'leader');
+    const others = this.liveNodes.filter((node) => node.name !== name && node.engine.role !== 'leader');
     for (const other of others) {
-      other.offset += Math.max(0, other.engine.nextDeadline() - 0.5 - this.clockOf(other));
-      other.frozenAt = this.clockOf(other);
+      other.offset += Math.max(0, other.engine.nextDeadline() - 0.5 - this.readClock(other));
+      other.frozenAt = this.readClock(other);
     }
     const node = this.node(name);
-    node.offset += Math.max(0, node.engine.nextDeadline() - this.clockOf(node));
+    node.offset += Math.max(0, node.engine.nextDeadline() - this.readClock(node));
     this.run(0);
     this.run(12);
-    for (const other of others) this.#thaw(other);
+    for (const other of others) this.#unfreezeClock(other);
   }
 
   /** Makes that node the leader, and lets the first entry of its term be committed. */
@@ -142,7 +142,7 @@ export class Cluster {
     return node;
   }
 
-  clockOf(node: TestNode): number {
+  readClock(node: TestNode): number {
     node.clock = node.frozenAt ?? Math.max(node.clock, this.now + node.offset);
     return node.clock;
   }
@@ -182,19 +182,19 @@ export class Cluster {
     return answer.refusal;
   }
 
-  tell(to: string, from: string, message: Message): void {
+  deliver(to: string, from: string, message: Message): void {
     this.input(this.node(to), { type: 'message', from: key(from), message: deepFreeze(message) });
     this.input(this.node(to), { type: 'turn-end' });
   }
 
   /** Passes one input to an engine, carries out its effects and returns them. */
   input(node: TestNode, input: Input): readonly Effect[] {
-    const now = this.clockOf(node);
+    const now = this.readClock(node);
     this.checker.beforeStep(node, input);
-    const wall = now + this.wallOf(node.name);
+    const wall = now + this.wallOffsetOf(node.name);
     const effects = deepFreeze(node.engine.step(now, wall, deepFreeze(input)));
     node.recording.steps.push({ now, wall, input, effects, deadline: node.engine.nextDeadline() });
-    for (const effect of effects) this.#carryOut(node, effect);
+    for (const effect of effects) this.#runEffect(node, effect);
     this.checker.afterStep(node);
     return effects;
   }
@@ -209,7 +209,7 @@ export class Cluster {
       [two, one],
     ] as const) {
       const boot = `${peer.boot}`;
-      this.#happen(node, () => this.input(node, { type: 'bonded', peer: peer.key, boot }));
+      this.#runOrQueue(node, () => this.input(node, { type: 'bonded', peer: peer.key, boot }));
     }
   }
 
@@ -219,7 +219,7 @@ export class Cluster {
       [this.node(a), this.node(b)],
       [this.node(b), this.node(a)],
     ] as const) {
-      this.#happen(node, () => this.input(node, { type: 'unbonded', peer: peer.key }));
+      this.#runOrQueue(node, () => this.input(node, { type: 'unbonded', peer: peer.key }));
     }
   }
 
@@ -318,8 +318,8 @@ export class Cluster {
     for (let i = 0; i < writes; i++) {
       const node = this.node(name);
       const write = node.disk.completeFirst();
-      this.#happen(node, () => {
-        this.#settled(node, { type: 'persisted', seq: write.seq });
+      this.#runOrQueue(node, () => {
+        this.#finishWrite(node, { type: 'persisted', seq: write.seq });
         if (write.type === 'reset') this.#announce(node);
       });
     }
@@ -332,14 +332,14 @@ export class Cluster {
     while (node.disk.pending.length > 0) this.#complete(node);
   }
 
-  spaceBack(name: string): void {
+  freeDiskSpace(name: string): void {
     const node = this.node(name);
     node.disk.full = false;
-    this.#happen(node, () => this.#settled(node, { type: 'space-back' }));
+    this.#runOrQueue(node, () => this.#finishWrite(node, { type: 'space-back' }));
   }
 
-  #carryOut(node: TestNode, effect: Effect): void {
-    this.checker.effect(node, effect);
+  #runEffect(node: TestNode, effect: Effect): void {
+    this.checker.checkEffect(node, effect);
     switch (effect.type) {
       case 'persist':
         this.#write(node, effect);
@@ -367,15 +367,15 @@ export class Cluster {
         return;
       case 'read-log': {
         const { ticket, first, last, maxBytes } = effect;
-        this.#later(node, 1, () => {
+        this.#schedule(node, 1, () => {
           const entries = node.disk.read(first, last, maxBytes);
-          this.#settled(node, { type: 'log-read', ticket, entries });
+          this.#finishWrite(node, { type: 'log-read', ticket, entries });
         });
         return;
       }
       case 'session-opened': {
         const sources = (): TestNode[] =>
-          this.up.filter((other) => other !== node && !this.#cuts.has(`${other.name}>${node.name}`));
+          this.liveNodes.filter((other) => other !== node && !this.#cuts.has(`${other.name}>${node.name}`));
         const input = (what: Input): readonly Effect[] => {
           const effects = this.input(node, what);
           this.input(node, { type: 'turn-end' });
@@ -396,16 +396,16 @@ export class Cluster {
 
   #fetch(node: TestNode, fetcher: Fetcher): void {
     if (!this.fetches) return;
-    this.#later(node, this.fetchEvery(), () => {
+    this.#schedule(node, this.fetchEvery(), () => {
       if (fetcher.step()) this.#fetch(node, fetcher);
     });
   }
 
   #write(node: TestNode, write: Write): void {
     node.disk.pending.push(write);
-    this.checker.written(node, write);
+    this.checker.checkAppended(node, write);
     if (node.disk.held) return;
-    this.#later(node, node.disk.delayMs, () => {
+    this.#schedule(node, node.disk.delayMs, () => {
       if (!node.disk.held && node.disk.pending.some((pending) => pending.seq === write.seq))
         this.#complete(node);
     });
@@ -413,10 +413,10 @@ export class Cluster {
 
   #complete(node: TestNode): void {
     if (!node.disk.full) this.flush(node.name);
-    else this.#settled(node, { type: 'disk-full', ...node.disk.refuseAll() });
+    else this.#finishWrite(node, { type: 'disk-full', ...node.disk.refuseAll() });
   }
 
-  #settled(node: TestNode, input: Input): void {
+  #finishWrite(node: TestNode, input: Input): void {
     this.input(node, input);
     this.input(node, { type: 'turn-end' });
   }
@@ -428,23 +428,25 @@ export class Cluster {
     const link = pair(node.name, name);
     const bond = this.#bonds.get(link);
     if (target === undefined || target.key !== to || !target.alive) return;
-    for (const delay of this.fate(node.name, name, message)) {
+    for (const delay of this.deliveryDelays(node.name, name, message)) {
       this.#timeline.plan(this.now + delay, () => {
         if (this.#bonds.get(link) !== bond || this.#cuts.has(`${node.name}>${name}`)) return;
-        this.#happen(target, () => this.#settled(target, { type: 'message', from: node.key, message }));
+        this.#runOrQueue(target, () =>
+          this.#finishWrite(target, { type: 'message', from: node.key, message }),
+        );
       });
     }
   }
 
   /** Schedules `run` after `ms`, unless the node restarts first. */
-  #later(node: TestNode, ms: number, run: () => void): void {
+  #schedule(node: TestNode, ms: number, run: () => void): void {
     const { boot } = node;
     this.#timeline.plan(this.now + ms, () => {
-      if (node.boot === boot) this.#happen(node, run);
+      if (node.boot === boot) this.#runOrQueue(node, run);
     });
   }
 
-  #happen(node: TestNode, run: () => void): void {
+  #runOrQueue(node: TestNode, run: () => void): void {
     if (!node.alive) return;
     if (node.paused) node.waiting.push(run);
     else run();
@@ -452,9 +454,9 @@ export class Cluster {
 
   #nextDue(): { node: TestNode; at: number } | null {
     let next: { node: TestNode; at: number } | null = null;
-    for (const node of this.up) {
+    for (const node of this.liveNodes) {
       if (node.frozenAt !== null) continue;
-      const at = this.now + Math.max(0, node.engine.nextDeadline() - this.clockOf(node));
+      const at = this.now + Math.max(0, node.engine.nextDeadline() - this.readClock(node));
       if (next === null || at < next.at) next = { node, at };
     }
     return next;
@@ -463,13 +465,13 @@ export class Cluster {
   #tick(node: TestNode): void {
     const deadline = node.engine.nextDeadline();
     // Fire exactly at the deadline, as a runtime with an exact clock would.
-    node.clock = Math.max(this.clockOf(node), deadline);
-    this.#settled(node, { type: 'tick' });
+    node.clock = Math.max(this.readClock(node), deadline);
+    this.#finishWrite(node, { type: 'tick' });
     if (node.engine.nextDeadline() <= deadline)
       throw new Error(`${node.name} is due at ${deadline} for ever`);
   }
 
-  #thaw(node: TestNode): void {
+  #unfreezeClock(node: TestNode): void {
     if (node.frozenAt === null) return;
     node.offset = node.frozenAt - this.now;
     node.frozenAt = null;

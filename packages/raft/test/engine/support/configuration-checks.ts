@@ -1,5 +1,5 @@
 import { type Configuration, type Entry, keyOf, type MemberKey } from '@smalti/core';
-import { configurationOf } from '../../../src/engine/log/log.ts';
+import { decodeEntryConfiguration } from '../../../src/engine/log/log.ts';
 import { majorityOfEach } from './quorum-oracle.ts';
 import type { TestNode } from './test-node.ts';
 import { must } from './violation.ts';
@@ -25,7 +25,7 @@ function mayFollow(before: Configuration, next: Configuration): boolean {
 /** Returns the configuration entries of a log. */
 function configurationsOf(log: readonly Entry[]): { entry: Entry; configuration: Configuration }[] {
   return log.flatMap((entry) => {
-    const configuration = configurationOf(entry);
+    const configuration = decodeEntryConfiguration(entry);
     return configuration === null ? [] : [{ entry, configuration }];
   });
 }
@@ -38,7 +38,7 @@ export function checkChange(node: TestNode, added: Entry, holds: Holds): void {
   const log = node.disk.visible;
   const all = configurationsOf(log.filter(({ index }) => index < added.index));
   const before = all.at(-1);
-  const next = configurationOf(added);
+  const next = decodeEntryConfiguration(added);
   must(before !== undefined && next !== null, 'a log begins with a configuration');
   must(
     mayFollow(before.configuration, next),

@@ -3,9 +3,18 @@ import { Engine } from '../../../src/engine/engine.ts';
 import type { Effect, Input } from '../../../src/engine/io.ts';
 import type { Append, Message } from '../../../src/engine/messages.ts';
 import type { EngineOptions } from '../../../src/engine/state/core.ts';
-import { configuration, deepFreeze, hardState, key, logOf, member, optionsOf, shapeOf } from './members.ts';
+import {
+  configuration,
+  createEngineOptions,
+  createLog,
+  createLogMetadata,
+  deepFreeze,
+  hardState,
+  key,
+  member,
+} from './members.ts';
 
-export interface BenchOptions {
+export interface EngineHarnessOptions {
   readonly voters?: readonly string[];
   readonly learners?: readonly string[];
   /** The outgoing voters of a joint configuration. */
@@ -26,7 +35,7 @@ export interface BenchOptions {
 }
 
 /** Runs a single engine, a. The test plays all peers and the disk. */
-export class Bench {
+export class EngineHarness {
   readonly engine: Engine;
   readonly entries: readonly Entry[];
   now = 0;
@@ -34,21 +43,21 @@ export class Bench {
   wallAhead = 0;
   #writes: number[] = [];
 
-  constructor(options: BenchOptions = {}) {
+  constructor(options: EngineHarnessOptions = {}) {
     const plain = configuration(options.voters ?? ['a', 'b', 'c'], options.learners, options.outgoing);
     const observers = (options.observers ?? []).map(
       (name): Member => ({ ...member(name), preference: 'observer' }),
     );
-    this.entries = logOf({ ...plain, learners: [...plain.learners, ...observers] }, options.log ?? []);
+    this.entries = createLog({ ...plain, learners: [...plain.learners, ...observers] }, options.log ?? []);
     const last = this.entries.at(-1);
     const vote = options.vote === undefined ? null : key(options.vote);
     const state = hardState(options.term ?? last?.term ?? 1, vote, options.commit ?? 1, options.doubt);
     const recovered = {
       hardState: state,
-      shape: shapeOf(this.entries, options.base),
+      shape: createLogMetadata(this.entries, options.base),
       lastStamp: options.lastStamp ?? 0,
     };
-    this.engine = new Engine(optionsOf(key('a'), 7, options.tune), recovered, 0);
+    this.engine = new Engine(createEngineOptions(key('a'), 7, options.tune), recovered, 0);
     for (const peer of options.voters ?? ['a', 'b', 'c']) {
       if (peer !== 'a') this.step({ type: 'bonded', peer: key(peer), boot: '1' });
     }
@@ -63,22 +72,22 @@ export class Bench {
   }
 
   /** Delivers a message and returns its effects. With a quick disk, the effects of the completed writes are included. */
-  hear(from: string, message: Message, disk: 'quick' | 'slow' = 'quick'): readonly Effect[] {
+  receive(from: string, message: Message, disk: 'quick' | 'slow' = 'quick'): readonly Effect[] {
     const effects = this.step({ type: 'message', from: key(from), message });
-    return disk === 'quick' ? [...effects, ...this.sync()] : effects;
+    return disk === 'quick' ? [...effects, ...this.completeAllWrites()] : effects;
   }
 
   /** Completes all writes. */
-  sync(): readonly Effect[] {
+  completeAllWrites(): readonly Effect[] {
     const effects: Effect[] = [];
-    while (this.#writes.length > 0) effects.push(...this.complete());
+    while (this.#writes.length > 0) effects.push(...this.completeWrite());
     return effects;
   }
 
   /** Completes the oldest write. */
-  complete(): readonly Effect[] {
+  completeWrite(): readonly Effect[] {
     const seq = this.#writes.shift();
-    if (seq === undefined) throw new Error('no write is under way');
+    if (seq === undefined) throw new Error('no write is in flight');
     return this.step({ type: 'persisted', seq });
   }
 
@@ -92,21 +101,24 @@ export class Bench {
     return this.step({ type: 'tick' });
   }
 
-  after(ms: number): readonly Effect[] {
+  advanceBy(ms: number): readonly Effect[] {
     this.now += ms;
     return this.step({ type: 'tick' });
   }
 
   /** Wins the next election with the votes of `voters`, by default only b. */
-  lead(...voters: readonly string[]): readonly Effect[] {
+  winElection(...voters: readonly string[]): readonly Effect[] {
     const term = (this.engine.view.term + 1) as Term;
     const by = voters.length === 0 ? ['b'] : voters;
     this.tick();
-    for (const from of by) this.hear(from, { type: 'pre-vote-reply', term, granted: true, doubtful: false });
-    this.sync();
+    for (const from of by)
+      this.receive(from, { type: 'pre-vote-reply', term, granted: true, doubtful: false });
+    this.completeAllWrites();
     const effects: Effect[] = [];
     for (const from of by) {
-      effects.push(...this.hear(from, { type: 'vote-reply', term, granted: true, doubtful: false }, 'slow'));
+      effects.push(
+        ...this.receive(from, { type: 'vote-reply', term, granted: true, doubtful: false }, 'slow'),
+      );
     }
     if (this.engine.role !== 'leader') throw new Error(`a is ${this.engine.role}`);
     return effects;
@@ -117,7 +129,7 @@ export function messages(effects: readonly Effect[]): Message[] {
   return effects.flatMap((effect) => (effect.type === 'send' ? [effect.message] : []));
 }
 
-export function to(effects: readonly Effect[], name: string): Message[] {
+export function messagesTo(effects: readonly Effect[], name: string): Message[] {
   const peer = key(name);
   return effects.flatMap((effect) => (effect.type === 'send' && effect.to === peer ? [effect.message] : []));
 }
@@ -133,7 +145,7 @@ export function at(index: number, term: number): Cursor {
 /** Builds an append message of `term`, with one command for each of `terms` after `prev`. */
 export function append(term: number, prev: Cursor, terms: readonly number[], commit = 0): Append {
   const before = Array.from({ length: prev.index - 1 }, () => prev.term as number);
-  const entries = logOf(configuration(['a', 'b', 'c']), [...before, ...terms]).slice(prev.index);
+  const entries = createLog(configuration(['a', 'b', 'c']), [...before, ...terms]).slice(prev.index);
   const logEnd = (prev.index + terms.length) as Index;
   return { type: 'append', term: term as Term, prev, entries, commit: commit as Index, logEnd };
 }
@@ -155,7 +167,7 @@ export function ack(term: number, match: number): Message {
   return { type: 'append-reply', term: term as Term, match: match as Index, refused: null, session: 0 };
 }
 
-export function beat(term: number, round: number, match: number, received = match): Message {
+export function heartbeatReply(term: number, round: number, match: number, received = match): Message {
   return {
     type: 'heartbeat-reply',
     term: term as Term,

@@ -1,7 +1,7 @@
 import type { Anchor, Entry, Index } from '@smalti/core';
 import { SimRandom } from '@smalti/simulator';
 import type { Effect, Input } from '../../../src/engine/io.ts';
-import { configurationOf } from '../../../src/engine/log/log.ts';
+import { decodeEntryConfiguration } from '../../../src/engine/log/log.ts';
 import type { TestNode } from './test-node.ts';
 import { must } from './violation.ts';
 
@@ -71,7 +71,9 @@ export class Fetcher {
     if (!this.#anchors.some(({ root }) => root === anchor.root)) this.#anchors.push(anchor);
     if (!this.#random.chance(session?.mustInstall === true ? 0.7 : 0.1)) return false;
     const chosen = this.#random.pick(this.#anchors);
-    const inForce = committed.slice(0, chosen.at.index).findLast((entry) => configurationOf(entry) !== null);
+    const inForce = committed
+      .slice(0, chosen.at.index)
+      .findLast((entry) => decodeEntryConfiguration(entry) !== null);
     if (inForce === undefined) return false;
     const { stamp } = committed[chosen.at.index - 1] ?? inForce;
     const before = node.disk.anchor;
@@ -87,7 +89,7 @@ export class Fetcher {
     const sources = this.#port.sources();
     if (sources.length === 0) return [];
     const { disk } = this.#random.pick(sources);
-    const entries = this.#random.pick([disk.durable, ...disk.ghosts]);
+    const entries = this.#random.pick([disk.durable, ...disk.logsBeforeTruncation]);
     const first = Math.max(1, end + 1 - (this.#random.chance(0.2) ? 2 : 0));
     if (first <= disk.base) return [];
     return entries.slice(first - 1, first - 1 + 1 + this.#random.below(6));

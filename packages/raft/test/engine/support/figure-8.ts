@@ -17,7 +17,7 @@ export function figure8(): { afterCopying: Index; cluster: Cluster } {
   cluster.crash('e');
   a.disk.hardState = hardState(3, null, 1);
   cluster.restart('a');
-  cluster.fate = (_from, to, message) => {
+  cluster.deliveryDelays = (_from, to, message) => {
     const ofTerm4 = message.type === 'append' && message.entries.some(({ term }) => term === 4);
     return ofTerm4 && cluster.node(to).engine.view.last.index >= 2 ? [] : [1];
   };
@@ -29,7 +29,7 @@ export function figure8(): { afterCopying: Index; cluster: Cluster } {
   }
   const afterCopying = a.engine.commit;
   cluster.crash('a');
-  cluster.fate = () => [1];
+  cluster.deliveryDelays = () => [1];
   cluster.restart('e');
   // Node e campaigns twice: once to learn of term 4, and once to win.
   cluster.campaign('e');

@@ -10,14 +10,14 @@ import { must } from './violation.ts';
 export interface Crash {
   readonly after: number;
   readonly node: string;
-  readonly landed: boolean;
+  readonly durableWrites: boolean;
 }
 
 /** How long a crashed node stays down. It is long enough for an election to begin. */
 const DOWN_MS = 130;
 const ASK_EVERY_MS = 10;
 /** Transient refusals. While one node is down, the others may lack a quorum. */
-const PASSING: readonly ChangeRefusal['reason'][] = [
+const TRANSIENT_REFUSALS: readonly ChangeRefusal['reason'][] = [
   'not-ready',
   'pending',
   'transferring',
@@ -55,7 +55,7 @@ export class InterruptedChange {
     this.cluster.run(10);
     must(this.cluster.node('a').committed >= (first?.index ?? 0), 'the first command is acknowledged');
     this.#change();
-    this.#comesToRest(first?.index ?? 0);
+    this.#checkConvergence(first?.index ?? 0);
   }
 
   /** Steps the cluster from the request to the end of the change. */
@@ -64,10 +64,10 @@ export class InterruptedChange {
     const end = cluster.now + LIMIT_MS;
     while (this.#down !== null || (cluster.now < end && !this.#refused && !this.#isDone())) {
       this.#ask();
-      this.#comeBack();
+      this.#restartCrashed();
       if (this.#crash?.after === this.steps && this.#down === null) {
-        const { node, landed } = this.#crash;
-        cluster.crash(node, landed ? Number.POSITIVE_INFINITY : 0);
+        const { node, durableWrites } = this.#crash;
+        cluster.crash(node, durableWrites ? Number.POSITIVE_INFINITY : 0);
         this.#down = { node, until: cluster.now + DOWN_MS };
       }
       this.steps += 1;
@@ -85,10 +85,10 @@ export class InterruptedChange {
     if (typeof answer === 'number') this.#began = true;
     else if (answer.reason === 'not-caught-up') cluster.change(leader.name, additionsOf(this.#case));
     else if (answer.reason === 'no-successor') this.#refused = this.#down === null;
-    else must(PASSING.includes(answer.reason), `the change is refused: ${answer.text}`);
+    else must(TRANSIENT_REFUSALS.includes(answer.reason), `the change is refused: ${answer.text}`);
   }
 
-  #comeBack(): void {
+  #restartCrashed(): void {
     if (this.#down === null || this.cluster.now < this.#down.until) return;
     this.cluster.restart(this.#down.node);
     this.#down = null;
@@ -103,13 +103,13 @@ export class InterruptedChange {
     });
   }
 
-  #comesToRest(acknowledged: number): void {
+  #checkConvergence(acknowledged: number): void {
     const { cluster } = this;
     const end = cluster.now + LIMIT_MS;
     const { length } = cluster.checker.committed;
     let asked = 0;
-    while (!(cluster.checker.committed.length > length && this.#isAtRest())) {
-      if (cluster.now >= end) throw new Error(`it does not come to rest: ${this.#show()}`);
+    while (!(cluster.checker.committed.length > length && this.#hasConverged())) {
+      if (cluster.now >= end) throw new Error(`it does not come to rest: ${this.#describeState()}`);
       if (cluster.now >= asked && cluster.leader !== undefined) {
         asked = cluster.now + 50;
         cluster.propose(cluster.leader.name, 'after the change');
@@ -122,7 +122,7 @@ export class InterruptedChange {
   }
 
   /** True if one configuration is active, its members have all committed entries, and removed nodes know of their removal. */
-  #isAtRest(): boolean {
+  #hasConverged(): boolean {
     const { leader, nodes, checker } = this.cluster;
     if (leader === undefined) return false;
     const { view } = leader.engine;
@@ -131,7 +131,7 @@ export class InterruptedChange {
     return [...nodes.values()].every((node) => {
       const own = node.engine.view;
       if (members.has(node.key)) return own.commit === checker.committed.length;
-      return !own.everNamed(node.key) || own.removed;
+      return !own.wasEverMember(node.key) || own.removed;
     });
   }
 
@@ -144,7 +144,7 @@ export class InterruptedChange {
     return [old, target, between].some((each) => sameMembership(view.configuration, each));
   }
 
-  #show(): string {
+  #describeState(): string {
     return [...this.cluster.nodes.values()]
       .map(({ name, alive, engine: { view } }) => {
         const ids = (list: typeof view.configuration.voters): string => list.map(({ id }) => id).join('');

@@ -16,7 +16,7 @@ function readMeanwhile(cluster: Cluster): void {
   }
 }
 
-function led(seed: number): Cluster {
+function clusterWithLeader(seed: number): Cluster {
   const cluster = new Cluster({ seed, tune: { leaseMs: LEASE_MS } });
   cluster.elect('a');
   cluster.propose('a', 'x');
@@ -26,7 +26,7 @@ function led(seed: number): Cluster {
 
 /** The voter that a's lease depends on restarts and is cut off from a. Then c, which has never received a message from a, campaigns. */
 export function restartedVoter(seed: number): void {
-  const cluster = led(seed);
+  const cluster = clusterWithLeader(seed);
   cluster.isolate('c');
   cluster.run(400);
   cluster.partition(['a'], ['b', 'c']);
@@ -36,8 +36,8 @@ export function restartedVoter(seed: number): void {
 
 /** Replies to node a take most of an election timeout, and then all messages from a are lost. */
 export function slowAnswers(seed: number): void {
-  const cluster = led(seed);
-  cluster.fate = (_, to) => [to === 'a' ? 75 : 1];
+  const cluster = clusterWithLeader(seed);
+  cluster.deliveryDelays = (_, to) => [to === 'a' ? 75 : 1];
   cluster.run(300);
   cluster.cut('a', 'b');
   cluster.cut('a', 'c');

@@ -70,10 +70,10 @@ const others = [
   },
 ];
 
-export const happening: fc.Arbitrary<HistoryEvent> = fc.oneof(...others);
+export const arbitraryEvent: fc.Arbitrary<HistoryEvent> = fc.oneof(...others);
 
 /** Adds events in which a node takes a checkpoint of all committed entries and prunes its log up to that checkpoint. */
-export const happeningWithCheckpoints: fc.Arbitrary<HistoryEvent> = fc.oneof(...others, {
+export const arbitraryEventWithCheckpoints: fc.Arbitrary<HistoryEvent> = fc.oneof(...others, {
   weight: 6,
   arbitrary: fc.record({ type: fc.constant('checkpoint' as const), node }),
 });
@@ -90,12 +90,12 @@ export class MemberHistory {
 
   constructor(events: readonly HistoryEvent[]) {
     this.cluster.elect('a');
-    for (const each of events) this.#let(each);
+    for (const each of events) this.#applyEvent(each);
     this.#heal();
-    this.#comesToRest();
+    this.#checkConvergence();
   }
 
-  #let(what: HistoryEvent): void {
+  #applyEvent(what: HistoryEvent): void {
     const { cluster } = this;
     const { leader } = cluster;
     switch (what.type) {
@@ -104,7 +104,7 @@ export class MemberHistory {
         return;
       case 'change': {
         if (leader === undefined) return;
-        const answer = cluster.change(leader.name, what.changes.map(changeOf), what.force);
+        const answer = cluster.change(leader.name, what.changes.map(createChange), what.force);
         if (typeof answer === 'number') this.counts.changes += 1;
         return;
       }
@@ -171,30 +171,32 @@ export class MemberHistory {
     }
   }
 
-  #comesToRest(): void {
+  #checkConvergence(): void {
     const { cluster } = this;
     const { length } = cluster.checker.committed;
     const end = cluster.now + 10 * TIMING.electionMaxMs;
-    while (!(cluster.checker.committed.length > length && this.#isAtRest())) {
-      if (cluster.now >= end) throw new Error(`it does not come to rest: ${this.#show()}`);
+    while (!(cluster.checker.committed.length > length && this.#hasConverged())) {
+      if (cluster.now >= end) throw new Error(`it does not come to rest: ${this.#describeState()}`);
       if (cluster.leader !== undefined) this.#propose(cluster.leader.name);
       cluster.run(20);
     }
   }
 
-  #isAtRest(): boolean {
+  #hasConverged(): boolean {
     const { leader, nodes } = this.cluster;
     if (leader === undefined || leader.engine.view.changing) return false;
-    const { configuration: now, commit, everNamed } = leader.engine.view;
+    const { configuration: now, commit, wasEverMember } = leader.engine.view;
     const members = new Set(membersOf(now).map(keyOf));
     return [...nodes.values()].every(({ key, engine: { view } }) =>
       // The entry that added a node can be lost together with the nodes that stored the entry. The added node is then not notified, and
       // may ask again.
-      members.has(key) ? view.commit >= commit : view.removed || !(everNamed(key) && view.everNamed(key)),
+      members.has(key)
+        ? view.commit >= commit
+        : view.removed || !(wasEverMember(key) && view.wasEverMember(key)),
     );
   }
 
-  #show(): string {
+  #describeState(): string {
     return [...this.cluster.nodes.values()]
       .map(({ name, engine: { view } }) => {
         const { voters, outgoing, learners } = view.configuration;
@@ -205,7 +207,7 @@ export class MemberHistory {
   }
 }
 
-function changeOf({ kind, node: name }: { readonly kind: MemberChange['type']; readonly node: string }) {
+function createChange({ kind, node: name }: { readonly kind: MemberChange['type']; readonly node: string }) {
   return kind === 'add'
     ? ({ type: 'add', member: member(name) } as const)
     : ({ type: kind, node: name } as const);

@@ -18,8 +18,8 @@ import {
   toPeerId,
 } from '@smalti/core';
 import { simHasher } from '@smalti/simulator';
-import type { LogShape } from '../../../src/engine/io.ts';
-import { configurationOf } from '../../../src/engine/log/log.ts';
+import type { LogMetadata } from '../../../src/engine/io.ts';
+import { decodeEntryConfiguration } from '../../../src/engine/log/log.ts';
 import type { EngineOptions } from '../../../src/engine/state/core.ts';
 
 /** Short timeouts keep tests with many elections fast: a heartbeat is 20 ms, an election 100 to 200 ms. */
@@ -45,7 +45,7 @@ export function nameOf(of: MemberKey): string {
   return of.slice(0, of.indexOf('@'));
 }
 
-export function namesOf(size: number): string[] {
+export function nodeNames(size: number): string[] {
   return [...'abcdefg'].slice(0, size);
 }
 
@@ -71,7 +71,7 @@ export function command(text: string): { kind: typeof EntryKind.command; payload
 }
 
 /** Returns the genesis entry, followed by one command for each of `terms`. Entries with the same index and term are equal. */
-export function logOf(of: Configuration, terms: readonly number[]): Entry[] {
+export function createLog(of: Configuration, terms: readonly number[]): Entry[] {
   const entries = [genesis(of)];
   for (const [i, term] of terms.entries()) {
     const index = i + 2;
@@ -80,15 +80,15 @@ export function logOf(of: Configuration, terms: readonly number[]): Entry[] {
   return entries;
 }
 
-/** Returns the metadata (`LogShape`) of a log with these entries, pruned up to `from`. */
-export function shapeOf(entries: readonly Entry[], from = 0): LogShape {
+/** Returns the metadata (`LogMetadata`) of a log with these entries, pruned up to `from`. */
+export function createLogMetadata(entries: readonly Entry[], from = 0): LogMetadata {
   const terms: { first: Index; term: Term }[] = [];
   const configurations: { index: Index; configuration: Configuration }[] = [];
   for (const entry of entries) {
     if (entry.index > from && terms.at(-1)?.term !== entry.term) {
       terms.push({ first: entry.index, term: entry.term });
     }
-    const brought = configurationOf(entry);
+    const brought = decodeEntryConfiguration(entry);
     if (brought === null) continue;
     if (entry.index <= from) configurations.length = 0;
     configurations.push({ index: entry.index, configuration: brought });
@@ -102,7 +102,7 @@ export function hardState(term: number, vote: MemberKey | null = null, commit = 
   return { term: term as Term, vote, commit: commit as Index, doubt };
 }
 
-export function optionsOf(
+export function createEngineOptions(
   self: MemberKey,
   seed: number,
   changes: Partial<EngineOptions> = {},

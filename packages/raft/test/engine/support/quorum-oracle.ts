@@ -11,13 +11,13 @@ export function majorityOfEach(of: Configuration, has: (key: MemberKey) => boole
 }
 
 /** The highest index, from 0 up to a bound, that a majority has reached. */
-export function committedByTrial(
+export function bruteForceCommitIndex(
   of: Configuration,
   matchOf: (key: MemberKey) => number,
-  most: number,
+  max: number,
 ): number {
   let found = 0;
-  for (let index = 1; index <= most; index++) {
+  for (let index = 1; index <= max; index++) {
     if (majorityOfEach(of, (key) => matchOf(key) >= index)) found = index;
   }
   return found;
@@ -26,15 +26,18 @@ export function committedByTrial(
 export type VoteOutcome = 'won' | 'lost' | 'pending';
 
 /** Tries every combination of the missing votes. */
-export function outcomeByTrial(of: Configuration, votes: ReadonlyMap<MemberKey, boolean>): VoteOutcome {
+export function bruteForceVoteOutcome(
+  of: Configuration,
+  votes: ReadonlyMap<MemberKey, boolean>,
+): VoteOutcome {
   const voters = [...new Set([...of.voters, ...of.outgoing].map(keyOf))];
   const missing = voters.filter((key) => !votes.has(key));
   let wins = 0;
-  const ways = 2 ** missing.length;
-  for (let bits = 0; bits < ways; bits++) {
+  const outcomes = 2 ** missing.length;
+  for (let bits = 0; bits < outcomes; bits++) {
     const yes = new Set(missing.filter((_, i) => (bits >> i) & 1));
     if (majorityOfEach(of, (key) => votes.get(key) ?? yes.has(key))) wins += 1;
   }
-  if (wins === ways) return 'won';
+  if (wins === outcomes) return 'won';
   return wins === 0 ? 'lost' : 'pending';
 }

@@ -43,7 +43,7 @@ export function checkSession(node: TestNode, committed: readonly Entry[]): void 
     must(committed[index - 1]?.term === anchor.at.term, `${output} may install ${index}, which is none`);
   }
   // Beyond the end of the leader's log there is no evidence of which local entries are committed.
-  if (session.mustInstall || !session.lacks) return;
+  if (session.mustInstall || !session.lacksEntries) return;
   for (let i = end.index + 1; i <= ceiling; i++) {
     const right = committed[i - 1]?.term;
     const reported = session.termAt(i as Index);

@@ -1,6 +1,6 @@
 import type { Anchor, Entry, HardState, Index } from '@smalti/core';
-import type { Effect, LogShape } from '../../../src/engine/io.ts';
-import { shapeOf } from './members.ts';
+import type { Effect, LogMetadata } from '../../../src/engine/io.ts';
+import { createLogMetadata } from './members.ts';
 
 /** A reset of the log. `prefix` represents the checkpoint that is installed with the reset. */
 type Reset = Extract<Effect, { type: 'reset' }> & { readonly prefix: readonly Entry[] };
@@ -10,7 +10,7 @@ export type Write = Extract<Effect, { type: 'persist' }> | Reset;
  * A log, including the pruned entries, which stand in for the checkpointed state. Entry `i` is at `i - 1`; those up to `base` count as
  * pruned.
  */
-interface Held {
+interface StoredLog {
   readonly entries: readonly Entry[];
   readonly base: number;
 }
@@ -23,7 +23,7 @@ export class TestDisk {
   base = 0;
   pending: Write[] = [];
   /** The log before each truncation, which a stale copy of the disk would still serve. */
-  readonly ghosts: (readonly Entry[])[] = [];
+  readonly logsBeforeTruncation: (readonly Entry[])[] = [];
   /** The newest checkpoint that is marked as agreed. */
   anchor: Anchor | null = null;
   /** While true, writes fail when they would complete. */
@@ -40,41 +40,41 @@ export class TestDisk {
 
   /** The entries that reads see, including all submitted writes. */
   get visible(): readonly Entry[] {
-    return this.#seen.entries;
+    return this.#visibleLog.entries;
   }
 
-  get #seen(): Held {
-    return this.pending.reduce(applied, { entries: this.durable, base: this.base });
+  get #visibleLog(): StoredLog {
+    return this.pending.reduce(applyWrite, { entries: this.durable, base: this.base });
   }
 
-  get shape(): LogShape {
-    return shapeOf(this.durable, this.base);
+  get shape(): LogMetadata {
+    return createLogMetadata(this.durable, this.base);
   }
 
   /** Makes the oldest write durable. */
   completeFirst(): Write {
     const write = this.pending.shift();
-    if (write === undefined) throw new Error('no write is under way');
-    this.#land(write);
+    if (write === undefined) throw new Error('no write is in flight');
+    this.#makeDurable(write);
     return write;
   }
 
   /** Fails all writes in flight, as a full disk does. */
-  refuseAll(): { seq: number; shape: LogShape } {
+  refuseAll(): { seq: number; shape: LogMetadata } {
     const first = this.pending[0];
-    if (first === undefined) throw new Error('no write is under way');
+    if (first === undefined) throw new Error('no write is in flight');
     this.pending = [];
     return { seq: first.seq, shape: this.shape };
   }
 
   /** Simulates a power loss. The first `landed` writes in flight reach the disk, but are not acknowledged. */
   crash(landed = 0): void {
-    for (const write of this.pending.slice(0, landed)) this.#land(write);
+    for (const write of this.pending.slice(0, landed)) this.#makeDurable(write);
     this.pending = [];
   }
 
   /** Simulates recovery from a corrupt last batch that may have been acknowledged. */
-  rot(entries: number): void {
+  loseLastWrite(entries: number): void {
     this.durable = this.durable.slice(0, this.durable.length - entries);
     const commit = Math.min(this.hardState.commit, this.durable.length) as Index;
     this.hardState = { ...this.hardState, commit, doubt: true };
@@ -89,7 +89,7 @@ export class TestDisk {
   read(first: Index, last: Index, maxBytes: number): readonly Entry[] {
     const found: Entry[] = [];
     let bytes = 0;
-    const { entries, base } = this.#seen;
+    const { entries, base } = this.#visibleLog;
     for (const entry of entries.slice(Math.max(first - 1, base), last)) {
       bytes += entry.frame.length;
       if (bytes > maxBytes && found.length > 0) break;
@@ -98,18 +98,18 @@ export class TestDisk {
     return found;
   }
 
-  #land(write: Write): void {
+  #makeDurable(write: Write): void {
     const before = this.durable;
-    const { entries, base } = applied({ entries: before, base: this.base }, write);
-    const isCut = entries.length < before.length || entries[before.length - 1] !== before.at(-1);
-    if (isCut) this.ghosts.push(before);
+    const { entries, base } = applyWrite({ entries: before, base: this.base }, write);
+    const isTruncated = entries.length < before.length || entries[before.length - 1] !== before.at(-1);
+    if (isTruncated) this.logsBeforeTruncation.push(before);
     this.durable = entries;
     this.base = base;
     if (write.hardState !== null) this.hardState = write.hardState;
   }
 }
 
-function applied({ entries, base }: Held, write: Write): Held {
+function applyWrite({ entries, base }: StoredLog, write: Write): StoredLog {
   if (write.type === 'reset') {
     const { index, term } = write.cursor;
     const holds = index >= base && entries[index - 1]?.term === term;

@@ -1,54 +1,54 @@
 import type { Entry, Index, Term } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import type { CatchUp, Message } from '../../../src/engine/messages.ts';
-import { catchUp, over, refusal, refusalOf } from '../support/catch-up.ts';
+import { catchUp, refusal, refusalOf, sessionEndReasons } from '../support/catch-up.ts';
 import { Cluster } from '../support/cluster.ts';
 import {
   ack,
   append,
   at,
-  Bench,
-  beat,
+  EngineHarness,
   heartbeat,
+  heartbeatReply,
   messages,
+  messagesTo,
   persists,
-  to,
 } from '../support/engine-harness.ts';
-import { command, configuration, logOf, shapeOf } from '../support/members.ts';
+import { command, configuration, createLog, createLogMetadata } from '../support/members.ts';
 
 const voters = configuration(['a', 'b', 'c']);
 
 /** Returns committed entries. `terms` starts at entry 2. */
-function entriesOf(terms: readonly number[], first: number, last: number): Entry[] {
-  return logOf(voters, terms).slice(first - 1, last);
+function createEntries(terms: readonly number[], first: number, last: number): Entry[] {
+  return createLog(voters, terms).slice(first - 1, last);
 }
 
 /** The follower lacks entries 2 to 9, of terms 1, 1, 1, 1, 2, 2, 2, 2. The leader of term 3 has entries 10 to 12 in memory. */
 const LOG = [1, 1, 1, 1, 2, 2, 2, 2, 3, 3, 3];
 
-function inSession(log: readonly number[] = []): Bench {
-  const bench = new Bench({ log });
-  bench.hear('b', catchUp({ term: 3, log: LOG, position: 9, commit: 10 }));
-  return bench;
+function inSession(log: readonly number[] = []): EngineHarness {
+  const harness = new EngineHarness({ log });
+  harness.receive('b', catchUp({ term: 3, log: LOG, position: 9, commit: 10 }));
+  return harness;
 }
 
-function ask(bench: Bench, entries: readonly Entry[], epoch = 1): string | null {
-  return refusalOf(bench.step({ type: 'session-append', epoch, entries }));
+function ask(harness: EngineHarness, entries: readonly Entry[], epoch = 1): string | null {
+  return refusalOf(harness.step({ type: 'session-append', epoch, entries }));
 }
 
 describe('the catch-up gate, at a leader', () => {
   /** Returns a leader whose log is on disk only, and not cached in memory. */
-  function leads(commit: number): Bench {
-    const bench = new Bench({ log: [1, 1, 2, 2, 2], commit: 1, tune: { windowBytes: 600 } });
-    bench.lead();
-    bench.sync();
-    bench.hear('c', ack(3, commit));
-    return bench;
+  function leads(commit: number): EngineHarness {
+    const harness = new EngineHarness({ log: [1, 1, 2, 2, 2], commit: 1, tune: { windowBytes: 600 } });
+    harness.winElection();
+    harness.completeAllWrites();
+    harness.receive('c', ack(3, commit));
+    return harness;
   }
 
   it('requests a fetch of committed entries that are not in memory, with its term table', () => {
-    const bench = leads(7);
-    const [asked] = to(bench.hear('b', { ...refusal(3, 6, at(1, 1)), match: 1 as Index }), 'b');
+    const harness = leads(7);
+    const [asked] = messagesTo(harness.receive('b', { ...refusal(3, 6, at(1, 1)), match: 1 as Index }), 'b');
     expect(asked).toMatchObject({
       type: 'catch-up',
       since: at(1, 1),
@@ -65,67 +65,72 @@ describe('the catch-up gate, at a leader', () => {
   });
 
   it('H10: reads uncommitted entries from its disk, and sends them itself', () => {
-    const bench = new Bench({ log: [1, 1, 2, 2, 2], commit: 1, tune: { windowBytes: 600 } });
-    bench.lead();
-    bench.sync();
-    const effects = bench.hear('b', { ...refusal(3, 6, at(1, 1)), match: 1 as Index });
+    const harness = new EngineHarness({ log: [1, 1, 2, 2, 2], commit: 1, tune: { windowBytes: 600 } });
+    harness.winElection();
+    harness.completeAllWrites();
+    const effects = harness.receive('b', { ...refusal(3, 6, at(1, 1)), match: 1 as Index });
     expect(effects).toMatchObject([{ type: 'read-log', first: 2, last: 6 }]);
   });
 
   it('streams what comes after the position meanwhile, within its bound, and waits for the session', () => {
-    const bench = leads(7);
-    bench.hear('b', { ...refusal(3, 6, at(1, 1)), match: 1 as Index });
-    const sent = to(bench.step({ type: 'propose', drafts: [command('x')] }), 'b');
+    const harness = leads(7);
+    harness.receive('b', { ...refusal(3, 6, at(1, 1)), match: 1 as Index });
+    const sent = messagesTo(harness.step({ type: 'propose', drafts: [command('x')] }), 'b');
     expect(sent).toMatchObject([{ type: 'append', prev: at(7, 3), entries: [{ index: 8 }] }]);
     // Meanwhile the follower rejects only the entries that it could not buffer.
-    expect(to(bench.hear('b', { ...refusal(3, 7, at(3, 1)), session: 1 }), 'b')).toEqual([]);
-    expect(to(bench.hear('b', { ...ack(3, 4), session: 1 } as Message), 'b')).toEqual([]);
-    bench.hear('b', { ...ack(3, 8), session: 0 } as Message);
-    const [next] = to(bench.step({ type: 'propose', drafts: [command('y')] }), 'b');
+    expect(messagesTo(harness.receive('b', { ...refusal(3, 7, at(3, 1)), session: 1 }), 'b')).toEqual([]);
+    expect(messagesTo(harness.receive('b', { ...ack(3, 4), session: 1 } as Message), 'b')).toEqual([]);
+    harness.receive('b', { ...ack(3, 8), session: 0 } as Message);
+    const [next] = messagesTo(harness.step({ type: 'propose', drafts: [command('y')] }), 'b');
     expect(next).toMatchObject({ type: 'append', prev: at(8, 3), entries: [{ index: 9 }] });
   });
 
   it('sends committed entries after the position at one append per heartbeat, and the rest after the session', () => {
-    const bench = new Bench({ log: [1, 1, 2, 2, 2], commit: 1, tune: { maxAppendBytes: 1 } });
-    bench.lead();
-    bench.step({ type: 'propose', drafts: ['v', 'w', 'x', 'y'].map((each) => command(each)) });
-    bench.sync();
-    bench.hear('c', ack(3, 11));
-    expect(to(bench.hear('b', { ...refusal(3, 6, at(1, 1)), match: 1 as Index }), 'b')).toMatchObject([
-      { type: 'catch-up', position: at(6, 2), entries: [{ index: 7 }] },
-    ]);
-    expect(to(bench.step({ type: 'propose', drafts: [command('z')] }), 'b')).toEqual([]);
-    const [sent] = to(bench.after(20), 'b');
-    const answer = { ...beat(3, sent?.type === 'heartbeat' ? sent.round : 0, 1), session: 1 } as Message;
-    expect(to(bench.hear('b', answer), 'b')).toMatchObject([{ entries: [{ index: 8 }] }]);
-    expect(to(bench.hear('b', ack(3, 8)), 'b')).toMatchObject(
+    const harness = new EngineHarness({ log: [1, 1, 2, 2, 2], commit: 1, tune: { maxAppendBytes: 1 } });
+    harness.winElection();
+    harness.step({ type: 'propose', drafts: ['v', 'w', 'x', 'y'].map((each) => command(each)) });
+    harness.completeAllWrites();
+    harness.receive('c', ack(3, 11));
+    expect(
+      messagesTo(harness.receive('b', { ...refusal(3, 6, at(1, 1)), match: 1 as Index }), 'b'),
+    ).toMatchObject([{ type: 'catch-up', position: at(6, 2), entries: [{ index: 7 }] }]);
+    expect(messagesTo(harness.step({ type: 'propose', drafts: [command('z')] }), 'b')).toEqual([]);
+    const [sent] = messagesTo(harness.advanceBy(20), 'b');
+    const answer = {
+      ...heartbeatReply(3, sent?.type === 'heartbeat' ? sent.round : 0, 1),
+      session: 1,
+    } as Message;
+    expect(messagesTo(harness.receive('b', answer), 'b')).toMatchObject([{ entries: [{ index: 8 }] }]);
+    expect(messagesTo(harness.receive('b', ack(3, 8)), 'b')).toMatchObject(
       [9, 10, 11, 12].map((index) => ({ entries: [{ index }] })),
     );
   });
 
   it('asks again if the request was lost, or its session ended short', () => {
-    const bench = leads(7);
-    const [first] = to(bench.hear('b', { ...refusal(3, 6, at(1, 1)), match: 1 as Index }), 'b');
+    const harness = leads(7);
+    const [first] = messagesTo(harness.receive('b', { ...refusal(3, 6, at(1, 1)), match: 1 as Index }), 'b');
     const beatOf = (): number => {
-      bench.now += 20;
-      const [sent] = to(bench.tick(), 'b');
+      harness.now += 20;
+      const [sent] = messagesTo(harness.tick(), 'b');
       return sent?.type === 'heartbeat' ? sent.round : 0;
     };
     const round = beatOf();
-    expect(to(bench.hear('b', { ...beat(3, round, 3), session: 1 } as Message), 'b')).toEqual([]);
-    const [again] = to(bench.hear('b', beat(3, beatOf(), 3)), 'b');
+    expect(
+      messagesTo(harness.receive('b', { ...heartbeatReply(3, round, 3), session: 1 } as Message), 'b'),
+    ).toEqual([]);
+    const [again] = messagesTo(harness.receive('b', heartbeatReply(3, beatOf(), 3)), 'b');
     expect(again).toMatchObject({ type: 'catch-up', since: at(3, 1), position: at(6, 2) });
     expect((again as CatchUp).ticket).not.toBe((first as CatchUp).ticket);
   });
 
   it('H44: sends only as many terms as fit, and no position beyond them', () => {
     const terms = Array.from({ length: 5000 }, (_, i) => i + 2);
-    const bench = new Bench({ log: terms, commit: 1, tune: { windowBytes: 600 } });
-    bench.lead();
-    bench.sync();
-    bench.hear('c', ack(5002, 5002));
+    const harness = new EngineHarness({ log: terms, commit: 1, tune: { windowBytes: 600 } });
+    harness.winElection();
+    harness.completeAllWrites();
+    harness.receive('c', ack(5002, 5002));
     const refused = { ...refusal(5002, 5001, at(1, 1)), match: 1 as Index };
-    const [asked] = to(bench.hear('b', refused), 'b');
+    const [asked] = messagesTo(harness.receive('b', refused), 'b');
     expect(asked).toMatchObject({ type: 'catch-up', position: at(4097, 4097), through: 4097, entries: [] });
     expect((asked as CatchUp).rows).toHaveLength(4096);
   });
@@ -133,144 +138,148 @@ describe('the catch-up gate, at a leader', () => {
 
 describe('the catch-up gate, at a follower', () => {
   it('opens a session, and reports it in its replies until it ends', () => {
-    const bench = new Bench();
-    const effects = bench.hear('b', catchUp({ term: 3, log: LOG, position: 9, commit: 10, more: 2 }));
+    const harness = new EngineHarness();
+    const effects = harness.receive('b', catchUp({ term: 3, log: LOG, position: 9, commit: 10, more: 2 }));
     expect(effects).toMatchObject([
       { type: 'session-opened', epoch: 1, position: at(9, 2), ceiling: 10, entries: [{ index: 10 }, {}] },
       { type: 'session-buffered', position: at(9, 2), count: 2 },
       { type: 'persist' },
       { type: 'role' },
     ]);
-    expect(messages(bench.hear('b', heartbeat(3, 1, 5, 12)))).toMatchObject([
+    expect(messages(harness.receive('b', heartbeat(3, 1, 5, 12)))).toMatchObject([
       { round: 5, match: 1, session: 7 },
     ]);
-    expect(ask(bench, entriesOf(LOG, 2, 9))).toBeNull();
-    expect(messages(bench.sync())).toMatchObject([{ type: 'append-reply', match: 9, session: 7 }]);
-    const done = bench.step({ type: 'session-finish', epoch: 1, at: at(9, 2) });
+    expect(ask(harness, createEntries(LOG, 2, 9))).toBeNull();
+    expect(messages(harness.completeAllWrites())).toMatchObject([
+      { type: 'append-reply', match: 9, session: 7 },
+    ]);
+    const done = harness.step({ type: 'session-finish', epoch: 1, at: at(9, 2) });
     expect(refusalOf(done)).toBeNull();
     // The entries that the leader sent meanwhile follow, and are acknowledged once durable.
     expect(persists(done)).toMatchObject([{ truncateFrom: null, entries: [{ index: 10 }, { index: 11 }] }]);
-    expect(messages(bench.sync())).toMatchObject([{ type: 'append-reply', match: 11, session: 0 }]);
+    expect(messages(harness.completeAllWrites())).toMatchObject([
+      { type: 'append-reply', match: 11, session: 0 },
+    ]);
   });
 
   it('opens no session for entries that it already has', () => {
-    const bench = new Bench({ log: LOG.slice(0, 8) });
-    const effects = bench.hear('b', catchUp({ term: 3, log: LOG, position: 9, more: 1 }));
+    const harness = new EngineHarness({ log: LOG.slice(0, 8) });
+    const effects = harness.receive('b', catchUp({ term: 3, log: LOG, position: 9, more: 1 }));
     expect(effects.some((effect) => effect.type === 'session-opened')).toBe(false);
-    expect(bench.engine.view.last).toEqual(at(10, 3));
-    expect(bench.engine.view.verified).toBe(10);
+    expect(harness.engine.view.last).toEqual(at(10, 3));
+    expect(harness.engine.view.verified).toBe(10);
   });
 
   it('accepts committed entries, keeps those it already had, and commits on request', () => {
-    const bench = inSession([1, 1]);
-    expect(bench.engine.session?.end).toEqual(at(3, 1));
-    expect(ask(bench, entriesOf(LOG, 2, 6))).toBeNull();
+    const harness = inSession([1, 1]);
+    expect(harness.engine.session?.end).toEqual(at(3, 1));
+    expect(ask(harness, createEntries(LOG, 2, 6))).toBeNull();
     const commit = (index: number, term: number): string | null =>
-      refusalOf(bench.step({ type: 'session-commit', epoch: 1, at: at(index, term) }));
+      refusalOf(harness.step({ type: 'session-commit', epoch: 1, at: at(index, term) }));
     expect(commit(6, 2)).toMatch(/beyond the last verified, announced and durable entry, 3/);
-    bench.sync();
+    harness.completeAllWrites();
     expect(commit(6, 1)).toMatch(/has term 2/);
     expect(commit(6, 2)).toBeNull();
-    expect(bench.engine.commit).toBe(6);
-    expect(bench.engine.view.last).toEqual(at(6, 2));
+    expect(harness.engine.commit).toBe(6);
+    expect(harness.engine.view.last).toEqual(at(6, 2));
   });
 
   it('H1: deletes a deposed leader’s entries where the committed run shows another term, from there on', () => {
-    const bench = inSession([1, 1, 1, 1, 1, 1, 1]);
-    expect(bench.engine.session?.end).toEqual(at(5, 1));
-    expect(bench.engine.view.last).toEqual(at(8, 1));
-    const effects = bench.step({ type: 'session-append', epoch: 1, entries: entriesOf(LOG, 4, 7) });
+    const harness = inSession([1, 1, 1, 1, 1, 1, 1]);
+    expect(harness.engine.session?.end).toEqual(at(5, 1));
+    expect(harness.engine.view.last).toEqual(at(8, 1));
+    const effects = harness.step({ type: 'session-append', epoch: 1, entries: createEntries(LOG, 4, 7) });
     expect(persists(effects)).toMatchObject([
       { truncateFrom: 6, entries: [{ index: 6, term: 2 }, { index: 7 }] },
     ]);
   });
 
   it('H1: deletes nothing when a session opens', () => {
-    const bench = new Bench({ log: [1, 1, 1, 1, 1, 1, 1] });
-    const effects = bench.hear('b', catchUp({ term: 3, log: LOG, position: 9 }));
+    const harness = new EngineHarness({ log: [1, 1, 1, 1, 1, 1, 1] });
+    const effects = harness.receive('b', catchUp({ term: 3, log: LOG, position: 9 }));
     for (const write of persists(effects)) expect(write.truncateFrom).toBeNull();
   });
 
   it('H44: refuses genuine entries of a deposed leader', () => {
-    const bench = inSession([1, 1, 1, 1]);
-    const phantom = logOf(voters, [1, 1, 1, 1, 1, 1, 1, 1]).slice(5, 8);
-    expect(ask(bench, phantom)).toMatch(/entry 6 has term 1, but the committed entry has term 2/);
-    expect(bench.engine.view.last).toEqual(at(5, 1));
+    const harness = inSession([1, 1, 1, 1]);
+    const phantom = createLog(voters, [1, 1, 1, 1, 1, 1, 1, 1]).slice(5, 8);
+    expect(ask(harness, phantom)).toMatch(/entry 6 has term 1, but the committed entry has term 2/);
+    expect(harness.engine.view.last).toEqual(at(5, 1));
   });
 
   it('refuses a run that is above the ceiling, not contiguous, late or empty', () => {
-    const bench = inSession();
-    expect(ask(bench, entriesOf(LOG, 2, 12))).toMatch(/entry 11 is above the ceiling 10/);
-    expect(ask(bench, entriesOf(LOG, 4, 6))).toMatch(/entry 4 does not follow 1/);
-    const torn = entriesOf(LOG, 2, 6).filter((entry) => entry.index !== 4);
-    expect(ask(bench, torn)).toMatch(/entry 5 does not follow 3/);
-    expect(ask(bench, [])).toMatch(/no entries/);
-    expect(ask(bench, entriesOf(LOG, 2, 3), 2)).toMatch(/session 2 has ended, and session 1 is open/);
-    expect(bench.engine.view.last).toEqual(at(1, 1));
-    bench.hear('b', append(3, at(1, 1), [3]));
-    expect(ask(bench, entriesOf(LOG, 2, 3))).toMatch(/session 1 has ended/);
+    const harness = inSession();
+    expect(ask(harness, createEntries(LOG, 2, 12))).toMatch(/entry 11 is above the ceiling 10/);
+    expect(ask(harness, createEntries(LOG, 4, 6))).toMatch(/entry 4 does not follow 1/);
+    const torn = createEntries(LOG, 2, 6).filter((entry) => entry.index !== 4);
+    expect(ask(harness, torn)).toMatch(/entry 5 does not follow 3/);
+    expect(ask(harness, [])).toMatch(/no entries/);
+    expect(ask(harness, createEntries(LOG, 2, 3), 2)).toMatch(/session 2 has ended, and session 1 is open/);
+    expect(harness.engine.view.last).toEqual(at(1, 1));
+    harness.receive('b', append(3, at(1, 1), [3]));
+    expect(ask(harness, createEntries(LOG, 2, 3))).toMatch(/session 1 has ended/);
   });
 
   it('is done only at the durable end of the log, at or beyond the position', () => {
-    const bench = inSession();
+    const harness = inSession();
     const finish = (index: number, term: number): string | null =>
-      refusalOf(bench.step({ type: 'session-finish', epoch: 1, at: at(index, term) }));
+      refusalOf(harness.step({ type: 'session-finish', epoch: 1, at: at(index, term) }));
     expect(finish(1, 1)).toMatch(/position to reach is 9/);
-    ask(bench, entriesOf(LOG, 2, 9));
+    ask(harness, createEntries(LOG, 2, 9));
     expect(finish(8, 2)).toMatch(/log ends at 9/);
     expect(finish(9, 2)).toMatch(/durable only up to 1/);
-    bench.sync();
+    harness.completeAllWrites();
     expect(finish(9, 2)).toBeNull();
     expect(finish(9, 2)).toMatch(/session 1 has ended/);
   });
 
   it('raises the ceiling only for the leader whose table is open-ended', () => {
-    const bench = inSession();
+    const harness = inSession();
     const reported = (term: number, commit: number): Message => ({
       ...(heartbeat(term, 1, 1, 30) as Extract<Message, { type: 'heartbeat' }>),
       leaderCommit: commit as Index,
     });
-    expect(bench.hear('b', reported(3, 12))).toContainEqual({ type: 'session-moved', epoch: 1 });
-    expect(bench.engine.session?.ceiling).toBe(12);
-    expect(bench.engine.session?.termAt(12 as Index)).toBe(3);
-    bench.hear('b', reported(3, 8));
-    expect(bench.engine.session?.ceiling).toBe(12);
+    expect(harness.receive('b', reported(3, 12))).toContainEqual({ type: 'session-moved', epoch: 1 });
+    expect(harness.engine.session?.ceiling).toBe(12);
+    expect(harness.engine.session?.termAt(12 as Index)).toBe(3);
+    harness.receive('b', reported(3, 8));
+    expect(harness.engine.session?.ceiling).toBe(12);
     // A new leader has its own term table (the terms of its log entries). Until that table arrives, the follower knows only what the
     // previous leader announced.
-    bench.hear('c', reported(4, 25));
-    expect(bench.engine.session?.ceiling).toBe(12);
-    expect(bench.engine.session?.termAt(13 as Index)).toBeUndefined();
+    harness.receive('c', reported(4, 25));
+    expect(harness.engine.session?.ceiling).toBe(12);
+    expect(harness.engine.session?.termAt(13 as Index)).toBeUndefined();
   });
 
   it('H24: continues under another leader with its fetched entries, up to the announced position', () => {
-    const bench = inSession();
-    ask(bench, entriesOf(LOG, 2, 5));
-    bench.sync();
-    bench.hear('c', heartbeat(4, 0, 1, 14));
-    expect(bench.engine.session).toMatchObject({ epoch: 1, end: at(5, 1), ceiling: 10 });
-    expect(messages(bench.hear('c', heartbeat(4, 0, 2, 14)))).toMatchObject([{ match: 5, session: 0 }]);
-    expect(ask(bench, entriesOf(LOG, 6, 10))).toBeNull();
-    bench.sync();
+    const harness = inSession();
+    ask(harness, createEntries(LOG, 2, 5));
+    harness.completeAllWrites();
+    harness.receive('c', heartbeat(4, 0, 1, 14));
+    expect(harness.engine.session).toMatchObject({ epoch: 1, end: at(5, 1), ceiling: 10 });
+    expect(messages(harness.receive('c', heartbeat(4, 0, 2, 14)))).toMatchObject([{ match: 5, session: 0 }]);
+    expect(ask(harness, createEntries(LOG, 6, 10))).toBeNull();
+    harness.completeAllWrites();
     const longer = [...LOG.slice(0, 9), 4, 4, 4];
-    const moved = bench.hear(
+    const moved = harness.receive(
       'c',
       catchUp({ term: 4, log: longer, since: at(5, 1), position: 11, commit: 12 }),
     );
     expect(moved).toContainEqual({ type: 'session-moved', epoch: 1 });
-    expect(bench.engine.session).toMatchObject({
+    expect(harness.engine.session).toMatchObject({
       epoch: 1,
       end: at(10, 3),
       ceiling: 12,
       position: at(11, 4),
     });
-    expect(ask(bench, entriesOf(longer, 11, 12))).toBeNull();
+    expect(ask(harness, createEntries(longer, 11, 12))).toBeNull();
   });
 
   it('H44: uses an older table beyond the end of a shortened one', () => {
-    const bench = inSession();
+    const harness = inSession();
     const longer = [...LOG, 4];
-    bench.hear('c', catchUp({ term: 4, log: longer, position: 7, commit: 13, through: 7 }));
-    const { session } = bench.engine;
+    harness.receive('c', catchUp({ term: 4, log: longer, position: 7, commit: 13, through: 7 }));
+    const { session } = harness.engine;
     expect([7, 8, 9, 10, 11].map((index) => session?.termAt(index as Index))).toEqual([
       2,
       2,
@@ -278,77 +287,77 @@ describe('the catch-up gate, at a follower', () => {
       3,
       undefined,
     ]);
-    expect(ask(bench, entriesOf(LOG, 2, 10))).toBeNull();
-    expect(ask(bench, entriesOf(LOG, 11, 11))).toMatch(/above the ceiling 10/);
+    expect(ask(harness, createEntries(LOG, 2, 10))).toBeNull();
+    expect(ask(harness, createEntries(LOG, 11, 11))).toMatch(/above the ceiling 10/);
   });
 
   it('drops the leader’s entries if its own table contradicts them', () => {
-    const bench = new Bench();
-    const entries = logOf(voters, [...LOG.slice(0, 8), 2, 2]).slice(9);
-    bench.hear('b', { ...catchUp({ term: 3, log: LOG, position: 9, commit: 10 }), entries });
-    ask(bench, entriesOf(LOG, 2, 10));
-    bench.sync();
-    const done = bench.step({ type: 'session-finish', epoch: 1, at: at(10, 3) });
+    const harness = new EngineHarness();
+    const entries = createLog(voters, [...LOG.slice(0, 8), 2, 2]).slice(9);
+    harness.receive('b', { ...catchUp({ term: 3, log: LOG, position: 9, commit: 10 }), entries });
+    ask(harness, createEntries(LOG, 2, 10));
+    harness.completeAllWrites();
+    const done = harness.step({ type: 'session-finish', epoch: 1, at: at(10, 3) });
     expect(refusalOf(done)).toBeNull();
     expect(done).toContainEqual(expect.objectContaining({ type: 'note', level: 'warn' }));
-    expect(bench.engine.view.last).toEqual(at(10, 3));
+    expect(harness.engine.view.last).toEqual(at(10, 3));
   });
 
   it('H11: holds elections during a session, and ends the session when it is elected', () => {
-    const bench = inSession();
-    const asked = bench.tick();
+    const harness = inSession();
+    const asked = harness.tick();
     expect(messages(asked).map(({ type }) => type)).toEqual(['pre-vote', 'pre-vote']);
-    expect(bench.engine.session).not.toBeNull();
-    const elected = bench.lead();
-    expect(over(elected)).toEqual(['elected']);
-    expect(bench.engine.session).toBeNull();
+    expect(harness.engine.session).not.toBeNull();
+    const elected = harness.winElection();
+    expect(sessionEndReasons(elected)).toEqual(['elected']);
+    expect(harness.engine.session).toBeNull();
   });
 
   it('returns to replication when the leader has the missing entries in memory', () => {
-    const bench = inSession();
-    const effects = bench.hear('b', append(3, at(1, 1), [1, 1]));
-    expect(over(effects)).toEqual(['replication']);
-    expect(bench.engine.view.last).toEqual(at(3, 1));
+    const harness = inSession();
+    const effects = harness.receive('b', append(3, at(1, 1), [1, 1]));
+    expect(sessionEndReasons(effects)).toEqual(['replication']);
+    expect(harness.engine.view.last).toEqual(at(3, 1));
   });
 
   it('answers a probe without ending the session', () => {
-    const bench = inSession([1, 1]);
-    const effects = bench.hear('b', append(3, at(3, 1), []));
-    expect(over(effects)).toEqual([]);
+    const harness = inSession([1, 1]);
+    const effects = harness.receive('b', append(3, at(3, 1), []));
+    expect(sessionEndReasons(effects)).toEqual([]);
     expect(messages(effects)).toMatchObject([{ match: 3, refused: null, session: 7 }]);
   });
 
   it('H20: buffers the leader’s entries only up to its limit', () => {
-    const bench = new Bench({ tune: { maxInflightBytes: 1500 } });
-    bench.hear('b', catchUp({ term: 3, log: LOG, position: 9, commit: 9, more: 1 }));
+    const harness = new EngineHarness({ tune: { maxInflightBytes: 1500 } });
+    harness.receive('b', catchUp({ term: 3, log: LOG, position: 9, commit: 9, more: 1 }));
     let kept = 0;
     const longer = [...LOG, ...Array.from({ length: 20 }, () => 3)];
-    const all = logOf(voters, longer);
+    const all = createLog(voters, longer);
     let prev = 10;
     for (; prev < 25; prev++) {
       const entries = all.slice(prev, prev + 1);
-      const effects = bench.hear('b', { ...append(3, at(prev, 3), []), entries, logEnd: 32 as Index });
+      const effects = harness.receive('b', { ...append(3, at(prev, 3), []), entries, logEnd: 32 as Index });
       for (const effect of effects) if (effect.type === 'session-buffered') kept += effect.count;
     }
     expect(kept).toBeGreaterThan(1);
     expect(kept).toBeLessThan(8);
     // An append that no longer continues the buffered entries is rejected, so that the leader learns of the gap.
     const late = { ...append(3, at(25, 3), []), entries: all.slice(25, 26) };
-    expect(messages(bench.hear('b', late))).toMatchObject([
+    expect(messages(harness.receive('b', late))).toMatchObject([
       { refused: { prev: 25, hint: at(1, 1) }, session: 7 },
     ]);
   });
 
   it('drops its buffer when the term changes', () => {
-    const bench = new Bench();
-    bench.hear('b', catchUp({ term: 3, log: LOG, position: 9, commit: 9, more: 2 }));
-    bench.hear('c', heartbeat(4, 0, 1, 14));
-    ask(bench, entriesOf(LOG, 2, 9));
-    bench.sync();
-    const done = bench.step({ type: 'session-finish', epoch: 1, at: at(9, 2) });
+    const harness = new EngineHarness();
+    harness.receive('b', catchUp({ term: 3, log: LOG, position: 9, commit: 9, more: 2 }));
+    harness.receive('c', heartbeat(4, 0, 1, 14));
+    ask(harness, createEntries(LOG, 2, 9));
+    harness.completeAllWrites();
+    const done = harness.step({ type: 'session-finish', epoch: 1, at: at(9, 2) });
     expect(refusalOf(done)).toBeNull();
     expect(persists(done)).toEqual([]);
-    expect(bench.engine.view.last).toEqual(at(9, 2));
+    expect(harness.engine.view.last).toEqual(at(9, 2));
   });
 
   it('refuses an invalid request, and opens nothing', () => {
@@ -363,33 +372,35 @@ describe('the catch-up gate, at a follower', () => {
       { ...good, rows: [...good.rows].reverse() },
       { ...good, rows: [...good.rows, { first: 13 as Index, term: 4 as Term }] },
       { ...good, through: 5 as Index },
-      { ...good, entries: logOf(voters, LOG).slice(10, 11) },
+      { ...good, entries: createLog(voters, LOG).slice(10, 11) },
     ];
     for (const message of bad) {
-      const bench = new Bench();
-      const effects = bench.hear('b', message);
-      expect(bench.engine.session).toBeNull();
+      const harness = new EngineHarness();
+      const effects = harness.receive('b', message);
+      expect(harness.engine.session).toBeNull();
       expect(effects.filter((effect) => effect.type === 'note')).toHaveLength(1);
     }
   });
 
   it('refuses with a hint if it lacks the entry at which the table starts', () => {
-    const bench = new Bench({ log: [1] });
+    const harness = new EngineHarness({ log: [1] });
     const message = catchUp({ term: 3, log: LOG, since: at(5, 1), position: 9 });
-    expect(messages(bench.hear('b', message))).toMatchObject([{ refused: { prev: 5, hint: at(2, 1) } }]);
-    expect(bench.engine.session).toBeNull();
+    expect(messages(harness.receive('b', message))).toMatchObject([{ refused: { prev: 5, hint: at(2, 1) } }]);
+    expect(harness.engine.session).toBeNull();
   });
 
   it('ends the session when the disk is full, and restarts it on the next request', () => {
-    const bench = inSession();
-    const effects = bench.step({ type: 'session-append', epoch: 1, entries: entriesOf(LOG, 2, 5) });
+    const harness = inSession();
+    const effects = harness.step({ type: 'session-append', epoch: 1, entries: createEntries(LOG, 2, 5) });
     const [write] = persists(effects);
-    const shape = shapeOf(bench.entries);
-    expect(over(bench.step({ type: 'disk-full', seq: write?.seq ?? 0, shape }))).toEqual(['disk-full']);
-    expect(ask(bench, entriesOf(LOG, 2, 5))).toMatch(/session 1 has ended/);
-    bench.step({ type: 'space-back' });
-    bench.hear('b', catchUp({ term: 3, log: LOG, position: 9, ticket: 8 }));
-    expect(bench.engine.session).toMatchObject({ epoch: 2, end: at(1, 1) });
+    const shape = createLogMetadata(harness.entries);
+    expect(sessionEndReasons(harness.step({ type: 'disk-full', seq: write?.seq ?? 0, shape }))).toEqual([
+      'disk-full',
+    ]);
+    expect(ask(harness, createEntries(LOG, 2, 5))).toMatch(/session 1 has ended/);
+    harness.step({ type: 'space-back' });
+    harness.receive('b', catchUp({ term: 3, log: LOG, position: 9, ticket: 8 }));
+    expect(harness.engine.session).toMatchObject({ epoch: 2, end: at(1, 1) });
   });
 });
 
@@ -406,7 +417,7 @@ describe('several engines', () => {
     cluster.run(2000);
     // The first sync session finds the disk full. The node remembers that, and opens no further session.
     expect(c.fetchers.length).toBeLessThanOrEqual(1);
-    cluster.spaceBack('c');
+    cluster.freeDiskSpace('c');
     cluster.run(400);
     expect(c.engine.commit).toBe(cluster.node('a').engine.commit);
   });
@@ -424,7 +435,7 @@ describe('several engines', () => {
     cluster.heal();
     for (const other of ['b', 'c']) cluster.bond('a', other);
     cluster.run(60);
-    for (const node of cluster.up) expect(node.engine.commit).toBe(22);
+    for (const node of cluster.liveNodes) expect(node.engine.commit).toBe(22);
   });
 
   it('H11: elects another leader while two of three catch up', () => {

@@ -2,60 +2,64 @@ import type { Term } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import type { Effect } from '../../../src/engine/io.ts';
 import type { Message } from '../../../src/engine/messages.ts';
-import { decodeCalendarLeadChange, leadIn, leadPayload } from '../../../src/engine/time/calendar.ts';
-import { jumpIn } from '../../../src/engine/time/time-jumps.ts';
-import { Bench, type BenchOptions, to } from '../support/engine-harness.ts';
+import {
+  decodeCalendarLead,
+  decodeCalendarLeadChange,
+  encodeCalendarLead,
+} from '../../../src/engine/time/calendar.ts';
+import { decodeTimeJump } from '../../../src/engine/time/time-jumps.ts';
+import { EngineHarness, type EngineHarnessOptions, messagesTo } from '../support/engine-harness.ts';
 import { key } from '../support/members.ts';
 
 /** The correct wall time when the monotonic clock shows 0. */
-const RIGHT = 1_800_000_000_000;
+const TRUE_WALL_MS = 1_800_000_000_000;
 const HOUR_MS = 3_600_000;
 /** The offset of a clock that was never set. */
-const UNSET = -RIGHT + 1;
+const UNSET_CLOCK_OFFSET_MS = -TRUE_WALL_MS + 1;
 const TERM = 2 as Term;
 
 /** The leader `a`, whose log was stamped two hours ahead. It has no reading of its voters' clocks yet. */
-class Leader extends Bench {
+class Leader extends EngineHarness {
   readonly #rounds = new Map<string, number>();
 
-  constructor(ownAheadMs: number, options: BenchOptions = {}) {
+  constructor(ownAheadMs: number, options: EngineHarnessOptions = {}) {
     const tune = { hasCalendar: true, electionMinMs: 60_000, electionMaxMs: 60_001 };
-    super({ lastStamp: RIGHT + 2 * HOUR_MS, tune, ...options });
-    this.wallAhead = RIGHT + ownAheadMs;
+    super({ lastStamp: TRUE_WALL_MS + 2 * HOUR_MS, tune, ...options });
+    this.wallAhead = TRUE_WALL_MS + ownAheadMs;
     const others = [...(options.voters ?? ['b', 'c']), ...(options.outgoing ?? [])].filter(
       (id) => id !== 'a',
     );
-    if (others.length > 0) this.#note(this.lead(...others));
+    if (others.length > 0) this.#recordRounds(this.winElection(...others));
     else this.tick();
-    this.sync();
+    this.completeAllWrites();
     expect(this.engine.role).toBe('leader');
   }
 
   /** Starts a round of heartbeats, and lets voters answer with their clocks. The answers arrive `delayMs` after the clocks were read. */
   report(aheadMs: Readonly<Record<string, number | null>>, delayMs = 0): void {
     for (const id of Object.keys(aheadMs)) if (this.#rounds.has(id)) this.#reply(id, undefined);
-    this.#note(this.after(1_000));
+    this.#recordRounds(this.advanceBy(1_000));
     const readAt = this.now;
     this.now += delayMs;
     for (const [id, ms] of Object.entries(aheadMs))
-      this.#reply(id, ms === null ? undefined : RIGHT + readAt + ms);
+      this.#reply(id, ms === null ? undefined : TRUE_WALL_MS + readAt + ms);
   }
 
   /** Returns the lead that the leader would log in place of `hours`, in whole minutes. */
   dueMinutes(hours: number): number | null {
-    const due = this.engine.dueLead(this.now, this.now + this.wallAhead, hours * HOUR_MS);
+    const due = this.engine.dueCalendarLead(this.now, this.now + this.wallAhead, hours * HOUR_MS);
     return due === null ? null : Math.round(due / 60_000);
   }
 
-  #note(effects: readonly Effect[]): void {
+  #recordRounds(effects: readonly Effect[]): void {
     for (const id of ['b', 'c', 'd', 'e'])
-      for (const message of to(effects, id))
+      for (const message of messagesTo(effects, id))
         if (message.type === 'heartbeat') this.#rounds.set(id, message.round);
   }
 
   #reply(id: string, clock: number | undefined): void {
     const round = this.#rounds.get(id);
-    this.hear(id, { type: 'heartbeat-reply', term: TERM, round, clock, match: 1, received: 1 } as Message);
+    this.receive(id, { type: 'heartbeat-reply', term: TERM, round, clock, match: 1, received: 1 } as Message);
   }
 }
 
@@ -68,7 +72,7 @@ describe('the lead of group time over calendar time', () => {
   });
 
   it('ignores a sole voter whose clock was never set', () => {
-    const leader = new Leader(UNSET, { voters: ['a'] });
+    const leader = new Leader(UNSET_CLOCK_OFFSET_MS, { voters: ['a'] });
     expect([0, 5].map((hours) => leader.dueMinutes(hours))).toEqual([null, null]);
   });
 
@@ -78,12 +82,12 @@ describe('the lead of group time over calendar time', () => {
     ['the leader and one voter are corrected, and the other is silent', 0, { b: 0 }, 120],
     ['both followers are corrected', WRONG, { b: 0, c: 0 }, 120],
     ['one clock is a day behind: the middle one decides', 0, { b: -24 * HOUR_MS, c: HOUR_MS }, 120],
-    ['one clock shows 1970, and the others are corrected', 0, { b: UNSET, c: 0 }, 120],
+    ['one clock shows 1970, and the others are corrected', 0, { b: UNSET_CLOCK_OFFSET_MS, c: 0 }, 120],
     ['only the leader is behind', 0, { b: WRONG, c: WRONG }, null],
     ['the leader is behind, and both voters are silent', 0, {}, null],
     ['one voter is behind, and the other is silent', WRONG, { b: 0 }, null],
-    ['one clock shows 1970, and the other voter is silent', WRONG, { b: UNSET }, null],
-    ['the leader shows 1970, and one voter is behind', UNSET, { b: 0 }, null],
+    ['one clock shows 1970, and the other voter is silent', WRONG, { b: UNSET_CLOCK_OFFSET_MS }, null],
+    ['the leader shows 1970, and one voter is behind', UNSET_CLOCK_OFFSET_MS, { b: 0 }, null],
     ['the leader is behind, and the voters send no clock', 0, { b: null, c: null }, null],
   ])('with three voters, if %s', (_, own, others, minutes) => {
     const leader = new Leader(own);
@@ -116,13 +120,13 @@ describe('the lead of group time over calendar time', () => {
   });
 
   it('does not mistake late replies for clocks that are behind', () => {
-    const leader = new Leader(0, { lastStamp: RIGHT });
+    const leader = new Leader(0, { lastStamp: TRUE_WALL_MS });
     leader.report({ b: 0, c: 0 }, 5_000);
     expect(leader.dueMinutes(0)).toBeNull();
   });
 
   it.each([
-    ['has not answered for a while', (leader: Leader) => leader.after(10_001)],
+    ['has not answered for a while', (leader: Leader) => leader.advanceBy(10_001)],
     ['has disconnected', (leader: Leader) => leader.step({ type: 'unbonded', peer: key('b') })],
   ])('no longer counts a voter that %s', (_, silence) => {
     const leader = new Leader(0);
@@ -136,10 +140,14 @@ describe('the lead of group time over calendar time', () => {
 it('a tick has the new and the previous lead after its jump, in eight bytes each', () => {
   const sample = Uint8Array.from(Buffer.from('000000000000000000dd6d000000000080ee360000000000', 'hex'));
   const change = { leadMs: 2 * HOUR_MS, previousMs: HOUR_MS };
-  expect(leadPayload(change)).toEqual(sample);
+  expect(encodeCalendarLead(change)).toEqual(sample);
   expect([decodeCalendarLeadChange(sample), decodeCalendarLeadChange(sample.subarray(0, 8))]).toEqual([
     change,
     null,
   ]);
-  expect([jumpIn(sample), leadIn(sample), leadIn(sample.subarray(0, 8))]).toEqual([0, 2 * HOUR_MS, null]);
+  expect([
+    decodeTimeJump(sample),
+    decodeCalendarLead(sample),
+    decodeCalendarLead(sample.subarray(0, 8)),
+  ]).toEqual([0, 2 * HOUR_MS, null]);
 });

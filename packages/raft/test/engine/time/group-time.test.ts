@@ -2,142 +2,151 @@ import { EntryKind, payloadOf, type Term } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import type { Effect } from '../../../src/engine/io.ts';
 import type { Message } from '../../../src/engine/messages.ts';
-import { jumpIn } from '../../../src/engine/time/time-jumps.ts';
+import { decodeTimeJump } from '../../../src/engine/time/time-jumps.ts';
 import {
   ack,
-  Bench,
-  type BenchOptions,
+  EngineHarness,
+  type EngineHarnessOptions,
   heartbeat,
   messages,
+  messagesTo,
   persists,
-  to,
 } from '../support/engine-harness.ts';
 
 /** The correct wall time when the monotonic clock shows 0. */
-const RIGHT = 1_700_000_000_000;
+const TRUE_WALL_MS = 1_700_000_000_000;
 const HOUR_MS = 3_600_000;
 const DRAFT = { kind: EntryKind.command, payload: new Uint8Array(1) };
-const FIVE = { voters: ['a', 'b', 'c', 'd', 'e'] } as const;
+const FIVE_VOTERS = { voters: ['a', 'b', 'c', 'd', 'e'] } as const;
 
 /** Delivers a vote reply to the candidate `a`. It includes the sender's clock, unless the sender runs an older release. */
-function vote(bench: Bench, type: 'vote-reply' | 'pre-vote-reply', ahead: number | null): Message {
+function vote(harness: EngineHarness, type: 'vote-reply' | 'pre-vote-reply', ahead: number | null): Message {
   const term = 2 as Term;
-  const clock = ahead === null ? {} : { clock: RIGHT + bench.now + ahead };
+  const clock = ahead === null ? {} : { clock: TRUE_WALL_MS + harness.now + ahead };
   return { type, term, granted: true, doubtful: false, ...clock };
 }
 
 /** Makes `a` win an election. `own` is how far a's clock is ahead, and `others` is how far the clock of each of its voters is ahead. */
-function elected(own: number, others: readonly (number | null)[], options: BenchOptions = {}): Bench {
-  const bench = new Bench(options);
-  bench.wallAhead = RIGHT + own;
-  bench.tick();
+function elected(
+  own: number,
+  others: readonly (number | null)[],
+  options: EngineHarnessOptions = {},
+): EngineHarness {
+  const harness = new EngineHarness(options);
+  harness.wallAhead = TRUE_WALL_MS + own;
+  harness.tick();
   const names = ['b', 'c', 'd', 'e'].slice(0, others.length);
-  for (const name of names) bench.hear(name, vote(bench, 'pre-vote-reply', null));
+  for (const name of names) harness.receive(name, vote(harness, 'pre-vote-reply', null));
   // A late pre-vote reply does not affect the clock that the vote reports.
-  bench.hear('c', vote(bench, 'pre-vote-reply', null));
-  for (const [i, name] of names.entries()) bench.hear(name, vote(bench, 'vote-reply', others[i] ?? null));
-  expect(bench.engine.role).toBe('leader');
-  return bench;
+  harness.receive('c', vote(harness, 'pre-vote-reply', null));
+  for (const [i, name] of names.entries())
+    harness.receive(name, vote(harness, 'vote-reply', others[i] ?? null));
+  expect(harness.engine.role).toBe('leader');
+  return harness;
 }
 
 /** Returns by how much group time is ahead of the correct wall time. */
-function aheadOf(bench: Bench): number {
-  return bench.engine.groupTime(bench.now, bench.now + bench.wallAhead) - RIGHT - Math.floor(bench.now);
+function groupTimeLeadMs(harness: EngineHarness): number {
+  return (
+    harness.engine.groupTime(harness.now, harness.now + harness.wallAhead) -
+    TRUE_WALL_MS -
+    Math.floor(harness.now)
+  );
 }
 
 describe('H18: group time', () => {
   it.each([
     ['that of the leader', 6 * HOUR_MS, [0], {}],
-    ['that of the leader, which is behind', -6 * HOUR_MS, [0, 0, 0], FIVE],
+    ['that of the leader, which is behind', -6 * HOUR_MS, [0, 0, 0], FIVE_VOTERS],
     ['that of a voter', 0, [6 * HOUR_MS, 0], {}],
-    ['that of a voter, which is behind', 0, [-6 * HOUR_MS, 0, 0], FIVE],
+    ['that of a voter, which is behind', 0, [-6 * HOUR_MS, 0, 0], FIVE_VOTERS],
   ])('is correct with one wrong clock, %s', (_, own, others, options) => {
-    const bench = elected(own, others, options);
-    expect(Math.abs(aheadOf(bench))).toBeLessThan(2);
-    const [entry] = persists(bench.step({ type: 'propose', drafts: [DRAFT], writers: [] })).flatMap(
+    const harness = elected(own, others, options);
+    expect(Math.abs(groupTimeLeadMs(harness))).toBeLessThan(2);
+    const [entry] = persists(harness.step({ type: 'propose', drafts: [DRAFT], writers: [] })).flatMap(
       ({ entries }) => entries,
     );
-    expect(Math.abs((entry?.stamp ?? 0) - RIGHT - bench.now)).toBeLessThan(2);
+    expect(Math.abs((entry?.stamp ?? 0) - TRUE_WALL_MS - harness.now)).toBeLessThan(2);
   });
 
   it('follows the leader among peers of a release that sends no clock', () => {
-    const bench = elected(HOUR_MS, [null]);
-    expect(aheadOf(bench)).toBe(HOUR_MS);
+    const harness = elected(HOUR_MS, [null]);
+    expect(groupTimeLeadMs(harness)).toBe(HOUR_MS);
     // The error of a single clock becomes permanent only once an entry is written with that time.
-    expect(bench.engine.agreesOnTime).toBe(false);
-    bench.wallAhead = RIGHT;
-    bench.tick();
-    expect(aheadOf(bench)).toBeGreaterThan(HOUR_MS - 100);
+    expect(harness.engine.agreesOnTime).toBe(false);
+    harness.wallAhead = TRUE_WALL_MS;
+    harness.tick();
+    expect(groupTimeLeadMs(harness)).toBeGreaterThan(HOUR_MS - 100);
   });
 
   it('continues from the last leader’s time if clocks are behind', () => {
-    const bench = new Bench();
-    bench.wallAhead = RIGHT - HOUR_MS;
-    bench.hear('b', { ...heartbeat(1), time: RIGHT } as Message);
-    const received = bench.now;
-    expect(bench.engine.knowsTime(bench.now)).toBe(true);
-    bench.lead();
-    bench.now = received + 100_000;
-    expect(Math.abs(aheadOf(bench))).toBeLessThan(50);
+    const harness = new EngineHarness();
+    harness.wallAhead = TRUE_WALL_MS - HOUR_MS;
+    harness.receive('b', { ...heartbeat(1), time: TRUE_WALL_MS } as Message);
+    const received = harness.now;
+    expect(harness.engine.knowsTime(harness.now)).toBe(true);
+    harness.winElection();
+    harness.now = received + 100_000;
+    expect(Math.abs(groupTimeLeadMs(harness))).toBeLessThan(50);
   });
 
   it('queries the peers immediately when the leader’s clock jumps, and periodically while it is ahead', () => {
-    const bench = elected(0, [0]);
-    bench.hear('b', ack(2, 2));
-    bench.step({ type: 'turn-end' });
+    const harness = elected(0, [0]);
+    harness.receive('b', ack(2, 2));
+    harness.step({ type: 'turn-end' });
     const asked = (effects: readonly Effect[]): boolean =>
       messages(effects).some(({ type }) => type === 'heartbeat');
-    expect(asked(bench.after(1))).toBe(false);
-    bench.wallAhead += HOUR_MS;
-    const effects = bench.after(1);
-    expect(to(effects, 'b').map(({ type }) => type)).toContain('heartbeat');
-    expect(Math.abs(aheadOf(bench))).toBeLessThan(50);
+    expect(asked(harness.advanceBy(1))).toBe(false);
+    harness.wallAhead += HOUR_MS;
+    const effects = harness.advanceBy(1);
+    expect(messagesTo(effects, 'b').map(({ type }) => type)).toContain('heartbeat');
+    expect(Math.abs(groupTimeLeadMs(harness))).toBeLessThan(50);
   });
 });
 
 describe('the estimate of a follower', () => {
   /** Delivers a heartbeat whose time is `aheadMs` ahead of the correct wall time. */
-  function announce(bench: Bench, term: number, aheadMs: number): void {
-    bench.hear(term % 2 === 0 ? 'b' : 'c', {
+  function announce(harness: EngineHarness, term: number, aheadMs: number): void {
+    harness.receive(term % 2 === 0 ? 'b' : 'c', {
       ...heartbeat(term),
-      time: RIGHT + bench.now + aheadMs,
+      time: TRUE_WALL_MS + harness.now + aheadMs,
     } as Message);
   }
 
   it('goes back to the time of a leader that has started later, but not below the last stamp', () => {
-    const bench = new Bench({ lastStamp: RIGHT });
-    bench.now = 5_000;
-    announce(bench, 2, -3_000);
-    expect(aheadOf(bench)).toBe(-3_000);
-    announce(bench, 3, -6_000);
-    expect(aheadOf(bench)).toBe(-5_000);
+    const harness = new EngineHarness({ lastStamp: TRUE_WALL_MS });
+    harness.now = 5_000;
+    announce(harness, 2, -3_000);
+    expect(groupTimeLeadMs(harness)).toBe(-3_000);
+    announce(harness, 3, -6_000);
+    expect(groupTimeLeadMs(harness)).toBe(-5_000);
   });
 
   it('goes back at the first heartbeat of a term that has a time', () => {
-    const bench = new Bench();
-    announce(bench, 2, 3_000);
-    bench.hear('c', heartbeat(3));
-    expect(aheadOf(bench)).toBe(3_000);
-    announce(bench, 3, 0);
-    expect(aheadOf(bench)).toBe(0);
+    const harness = new EngineHarness();
+    announce(harness, 2, 3_000);
+    harness.receive('c', heartbeat(3));
+    expect(groupTimeLeadMs(harness)).toBe(3_000);
+    announce(harness, 3, 0);
+    expect(groupTimeLeadMs(harness)).toBe(0);
   });
 
   it('is not set back by a late heartbeat, nor changed by a deposed leader', () => {
-    const bench = new Bench();
-    announce(bench, 3, 0);
-    bench.now += 900;
-    announce(bench, 3, -800);
-    announce(bench, 2, -3_000);
-    announce(bench, 2, 3_000);
-    expect(Math.abs(aheadOf(bench))).toBeLessThan(3);
+    const harness = new EngineHarness();
+    announce(harness, 3, 0);
+    harness.now += 900;
+    announce(harness, 3, -800);
+    announce(harness, 2, -3_000);
+    announce(harness, 2, 3_000);
+    expect(Math.abs(groupTimeLeadMs(harness))).toBeLessThan(3);
   });
 
   it('gains nothing on a leader whose monotonic clock is slower', () => {
-    const bench = new Bench();
+    const harness = new EngineHarness();
     // The leader's group time runs slow by 122 parts per million because of a lead, and by 100 more because of its clock.
-    const leaderAheadMs = () => -222e-6 * bench.now;
-    for (; bench.now < HOUR_MS; bench.now += 10_000) announce(bench, 2, leaderAheadMs());
-    expect(Math.abs(aheadOf(bench) - leaderAheadMs())).toBeLessThan(3);
+    const leaderAheadMs = () => -222e-6 * harness.now;
+    for (; harness.now < HOUR_MS; harness.now += 10_000) announce(harness, 2, leaderAheadMs());
+    expect(Math.abs(groupTimeLeadMs(harness) - leaderAheadMs())).toBeLessThan(3);
   });
 });
 
@@ -145,34 +154,34 @@ describe('a jump of group time', () => {
   const LEASES = { tune: { logsTimeJumps: true } };
 
   /** Proposes a command, and returns the jumps of group time that the leader logs before the command. */
-  function jumpsBefore(bench: Bench): number[] {
-    const effects = bench.step({ type: 'propose', drafts: [DRAFT], writers: [] });
+  function jumpsBefore(harness: EngineHarness): number[] {
+    const effects = harness.step({ type: 'propose', drafts: [DRAFT], writers: [] });
     const entries = persists(effects).flatMap((write) => write.entries);
     expect(effects).toContainEqual({ type: 'proposed', entries: entries.slice(-1) });
-    return entries.slice(0, -1).map((entry) => jumpIn(payloadOf(entry)));
+    return entries.slice(0, -1).map((entry) => decodeTimeJump(payloadOf(entry)));
   }
 
   /** The leader knows only its own clock and one voter's clock that is 7 s behind. Then the third voter reports the right time. */
-  function lagThenCatchUp(options: BenchOptions): Bench {
-    const bench = elected(0, [-7_000], options);
-    expect(jumpsBefore(bench)).toEqual([]);
-    bench.hear('c', {
+  function lagThenCatchUp(options: EngineHarnessOptions): EngineHarness {
+    const harness = elected(0, [-7_000], options);
+    expect(jumpsBefore(harness)).toEqual([]);
+    harness.receive('c', {
       type: 'heartbeat-reply',
       term: 2 as Term,
       round: 0,
-      clock: RIGHT + bench.now,
+      clock: TRUE_WALL_MS + harness.now,
     } as Message);
-    expect(Math.abs(aheadOf(bench))).toBeLessThan(2);
-    return bench;
+    expect(Math.abs(groupTimeLeadMs(harness))).toBeLessThan(2);
+    return harness;
   }
 
   it('is logged once, before the next entry, when a correct clock ends a lag', () => {
-    const bench = lagThenCatchUp(LEASES);
-    const jumps = jumpsBefore(bench);
+    const harness = lagThenCatchUp(LEASES);
+    const jumps = jumpsBefore(harness);
     expect(jumps).toHaveLength(1);
     expect(jumps[0]).toBeGreaterThanOrEqual(7_000);
     expect(jumps[0]).toBeLessThan(7_010);
-    expect(jumpsBefore(bench)).toEqual([]);
+    expect(jumpsBefore(harness)).toEqual([]);
   });
 
   it('is not logged for a machine without leases', () => {
@@ -180,38 +189,40 @@ describe('a jump of group time', () => {
   });
 
   it('is not logged while time runs normally, even with many entries per millisecond', () => {
-    const bench = elected(0, [0], LEASES);
+    const harness = elected(0, [0], LEASES);
     for (let i = 0; i < 500; i++) {
-      bench.now += 0.07;
-      expect(jumpsBefore(bench)).toEqual([]);
+      harness.now += 0.07;
+      expect(jumpsBefore(harness)).toEqual([]);
     }
   });
 
   it('is logged if it comes in many small steps', () => {
-    const bench = elected(0, [], { ...LEASES, voters: ['a'] });
+    const harness = elected(0, [], { ...LEASES, voters: ['a'] });
     let logged = 0;
     for (let i = 0; i < 100; i++) {
-      bench.wallAhead += 2;
-      for (const ms of jumpsBefore(bench)) logged += ms;
+      harness.wallAhead += 2;
+      for (const ms of jumpsBefore(harness)) logged += ms;
     }
     expect(logged).toBeGreaterThanOrEqual(195);
   });
 });
 
 describe('a sole voter that was down for an hour', () => {
-  function restarted(options: BenchOptions): Bench {
+  function restarted(options: EngineHarnessOptions): EngineHarness {
     const tune = { logsTimeJumps: true, ...options.tune };
-    const bench = new Bench({ voters: ['a'], lastStamp: RIGHT - HOUR_MS, ...options, tune });
-    bench.wallAhead = RIGHT;
-    return bench;
+    const harness = new EngineHarness({ voters: ['a'], lastStamp: TRUE_WALL_MS - HOUR_MS, ...options, tune });
+    harness.wallAhead = TRUE_WALL_MS;
+    return harness;
   }
 
   /** Runs an election, and returns the jump that the winner logs, in hours. */
-  function hoursLogged(bench: Bench): number {
-    const entries = persists([...bench.tick(), ...bench.sync()]).flatMap((write) => write.entries);
-    expect(bench.engine.role).toBe('leader');
+  function hoursLogged(harness: EngineHarness): number {
+    const entries = persists([...harness.tick(), ...harness.completeAllWrites()]).flatMap(
+      (write) => write.entries,
+    );
+    expect(harness.engine.role).toBe('leader');
     const ticks = entries.filter(({ kind }) => kind === EntryKind.tick);
-    return Math.round(ticks.reduce((sum, tick) => sum + jumpIn(payloadOf(tick)), 0) / HOUR_MS);
+    return Math.round(ticks.reduce((sum, tick) => sum + decodeTimeJump(payloadOf(tick)), 0) / HOUR_MS);
   }
 
   const ORPHANED = { tune: { leasesAreOrphaned: true } };
@@ -225,11 +236,11 @@ describe('a sole voter that was down for an hour', () => {
   });
 
   it('logs no jump if all lease holders stopped with it, but only at its first election', () => {
-    const bench = restarted(ORPHANED);
-    expect(hoursLogged(bench)).toBe(0);
-    bench.step({ type: 'suspend', reason: 'a test' });
-    bench.step({ type: 'suspend', reason: null });
-    bench.wallAhead += 2 * HOUR_MS;
-    expect(hoursLogged(bench)).toBe(2);
+    const harness = restarted(ORPHANED);
+    expect(hoursLogged(harness)).toBe(0);
+    harness.step({ type: 'suspend', reason: 'a test' });
+    harness.step({ type: 'suspend', reason: null });
+    harness.wallAhead += 2 * HOUR_MS;
+    expect(hoursLogged(harness)).toBe(2);
   });
 });

@@ -29,11 +29,11 @@ import {
   toIncarnation,
 } from '@smalti/core';
 import { type SimNode, Simulation } from '@smalti/simulator';
-import { limitsOf } from '../../../src/api/defaults.ts';
+import { resolveLimits } from '../../../src/api/defaults.ts';
 import { type GenesisEntry, openGenesisEntry } from '../../../src/bootstrap/bootstrap.ts';
 import { Admission } from '../../../src/calls/admission.ts';
 import { Commands } from '../../../src/calls/commands.ts';
-import { type Captured, captureState } from '../../../src/checkpoints/capture.ts';
+import { type CapturedState, captureState } from '../../../src/checkpoints/capture.ts';
 import { type AppliedState, Applier } from '../../../src/machine/applier.ts';
 import { SkipsInLog } from '../../../src/machine/skips-in-log.ts';
 import { Watches } from '../../../src/machine/watches.ts';
@@ -43,7 +43,7 @@ export const CLUSTER = 'c'.repeat(32) as ClusterId;
 export const GROUP = 'e'.repeat(64) as GroupId;
 
 /** Entry 1 of a cluster of one node. */
-export function birthOf(hasher: Hasher, machineVersion = 1, ids = ['n1']): GenesisEntry {
+export function createGenesisEntry(hasher: Hasher, machineVersion = 1, ids = ['n1']): GenesisEntry {
   const incarnation = toIncarnation('1'.repeat(32));
   const voters = ids.map(
     (id) => ({ id: id as PeerId, incarnation, address: id, preference: 'normal' }) as const,
@@ -60,18 +60,18 @@ export function keyNumber(n: number): SessionKey {
 }
 
 /** The id of a handle's client session. */
-const DRAWN = fromHex((1_000).toString(16).padStart(32, '0'));
+const HANDLE_SESSION_ID = fromHex((1_000).toString(16).padStart(32, '0'));
 
 /** A log without a leader, which turns drafts into entries. */
-export class Script {
-  readonly born: GenesisEntry;
+export class ScriptedLog {
+  readonly genesisEntry: GenesisEntry;
   readonly entries: Entry[];
   readonly #next = new Map<number, number>();
 
   /** @param machineVersion the machine version at bootstrap. */
   constructor(hasher: Hasher, machineVersion = 1, ids = ['n1']) {
-    this.born = birthOf(hasher, machineVersion, ids);
-    this.entries = [this.born.entry];
+    this.genesisEntry = createGenesisEntry(hasher, machineVersion, ids);
+    this.entries = [this.genesisEntry.entry];
   }
 
   get last(): Index {
@@ -81,13 +81,13 @@ export class Script {
   add(kind: EntryKind, payload: Uint8Array): Entry {
     const drafts: EntryDraft[] = [{ kind, payload }];
     const index = (this.last + 1) as Index;
-    const [entry] = this.born.framer.seal(drafts, index, 2 as Term, 1_000 + 10 * index);
+    const [entry] = this.genesisEntry.framer.seal(drafts, index, 2 as Term, 1_000 + 10 * index);
     this.entries.push(entry as Entry);
     return entry as Entry;
   }
 
   /** Appends the next command of a client session. */
-  say(word: string, session = 1): Entry {
+  addCommand(word: string, session = 1): Entry {
     const sequence = (this.#next.get(session) ?? 0) + 1;
     this.#next.set(session, sequence);
     const opening = sequence === 1 ? this.last : null;
@@ -100,31 +100,31 @@ export class Script {
   }
 
   /** Appends a late duplicate of a command. */
-  again(entry: Entry): Entry {
+  addDuplicate(entry: Entry): Entry {
     return this.add(entry.kind, payloadOf(entry));
   }
 
-  mark(marker: Partial<Marker> = {}): Entry {
+  addMarker(marker: Partial<Marker> = {}): Entry {
     const { format = DEFAULT_CHECKPOINT_FORMAT } = marker;
     return this.add(EntryKind.marker, encodeMarker({ format }));
   }
 }
 
 /** A state machine and the replica that applies a script to it. */
-export class Applying {
+export class ApplierHarness {
   readonly machine: ListMachine;
   readonly node: SimNode;
-  readonly script: Script;
+  readonly script: ScriptedLog;
   readonly commands: Commands;
   readonly applier: Applier;
   readonly watches = new Watches();
   /** The states at all checkpoint marker entries. */
-  readonly markers: Captured[] = [];
+  readonly markers: CapturedState[] = [];
   readonly faults: SmaltiError[] = [];
   readonly failures: unknown[] = [];
 
   constructor(
-    script: Script,
+    script: ScriptedLog,
     options: {
       sim?: Simulation;
       from?: AppliedState;
@@ -139,9 +139,9 @@ export class Applying {
     this.machine = options.machine ?? new ListMachine();
     this.node = sim.node(`n${sim.nodes.length}`);
     const { clock, scheduler, hasher } = this.node.ports;
-    const limits = limitsOf();
+    const limits = resolveLimits();
     const context = {
-      platform: { ...this.node.ports, random: { next: () => 0, bytes: () => DRAWN } } as never,
+      platform: { ...this.node.ports, random: { next: () => 0, bytes: () => HANDLE_SESSION_ID } } as never,
       limits,
       applied: () => this.applier.at,
       offlineReason: () => null,
@@ -150,7 +150,7 @@ export class Applying {
     const admission = new Admission(clock, limits, {
       isFull: false,
       refusal: () => null,
-      late: () => null,
+      timeoutError: () => null,
     });
     this.commands = new Commands('0'.repeat(16), context, admission);
     const names = { group: GROUP, network: 'test' as NetworkId };
@@ -172,18 +172,18 @@ export class Applying {
     this.applier = new Applier({
       machine: CheckedMachine.of(this.machine),
       from,
-      framer: script.born.framer,
+      framer: script.genesisEntry.framer,
       names,
       commands: this.commands,
       watches: this.watches,
       skipsInLog,
       platform: { clock, scheduler, logger: silentLogger },
-      driver: { recent: (first, last) => (window ? read(first, last) : null) },
+      driver: { entriesInMemory: (first, last) => (window ? read(first, last) : null) },
       log: {
         read: (first, last, _maxBytes, done) => scheduler.nextTurn(() => done(null, read(first, last))),
       },
-      fed: () => {},
-      passed: (entry) => {
+      onSyncEntryApplied: () => {},
+      onEntryApplied: (entry) => {
         if (entry.kind === EntryKind.marker) this.markers.push(this.#capture(entry, hasher));
       },
       applied: () => {},
@@ -192,11 +192,18 @@ export class Applying {
     });
   }
 
-  #capture(entry: Entry, hasher: Hasher): Captured {
+  #capture(entry: Entry, hasher: Hasher): CapturedState {
     const { machine, script, applier } = this;
-    const log = { configurations: [script.born.entry] };
+    const log = { configurations: [script.genesisEntry.entry] };
     const { version, sessions } = applier;
-    const deps = { machine, version: version.now, sessions, genesisEntry: script.born, log, hasher };
+    const deps = {
+      machine,
+      version: version.current,
+      sessions,
+      genesisEntry: script.genesisEntry,
+      log,
+      hasher,
+    };
     return captureState(deps, decodeMarker(payloadOf(entry)), entry);
   }
 
@@ -208,7 +215,7 @@ export class Applying {
   }
 
   /** The state snapshot taken at the last checkpoint marker entry. */
-  get captured(): Captured {
-    return this.markers.at(-1) as Captured;
+  get captured(): CapturedState {
+    return this.markers.at(-1) as CapturedState;
   }
 }

@@ -21,21 +21,21 @@ export class ListMachine implements SnapshotStateMachine<string, Uint8Array, str
   readonly queries = bytesCodec;
   readonly results = textCodec;
   /** This array is only replaced or appended to, so that data shared with a snapshot never changes. */
-  said: SnapshotItem[] = [];
+  items: SnapshotItem[] = [];
   itemsRead = 0;
   /** The versions whose snapshot items were requested. */
   readonly captured: number[] = [];
   snapshotsAlive = 0;
 
   get words(): readonly string[] {
-    return this.said.map(({ value }) => textCodec.decode(value));
+    return this.items.map(({ value }) => textCodec.decode(value));
   }
 
   apply(command: string, { at }: { at: { index: number } }): string {
     const key = new Uint8Array(8);
     new DataView(key.buffer).setBigUint64(0, BigInt(at.index));
-    this.said.push({ key, value: textCodec.encode(command) });
-    return `said ${command}`;
+    this.items.push({ key, value: textCodec.encode(command) });
+    return `stored ${command}`;
   }
 
   query(): string {
@@ -44,7 +44,7 @@ export class ListMachine implements SnapshotStateMachine<string, Uint8Array, str
 
   createSnapshot(version: number): Snapshot {
     this.captured.push(version);
-    return this.#snapshot(this.said, this.said.length);
+    return this.#snapshot(this.items, this.items.length);
   }
 
   emptySnapshot(version: number): Snapshot {
@@ -53,24 +53,24 @@ export class ListMachine implements SnapshotStateMachine<string, Uint8Array, str
   }
 
   installSnapshot(snapshot: Snapshot): void {
-    this.said = [...snapshot.items(0, snapshot.length)];
+    this.items = [...snapshot.items(0, snapshot.length)];
   }
 
-  #snapshot(said: SnapshotItem[], held: number | null): Snapshot {
+  #snapshot(stored: SnapshotItem[], held: number | null): Snapshot {
     this.snapshotsAlive += 1;
-    const count = (): number => held ?? said.length;
+    const count = (): number => held ?? stored.length;
     return {
       get length() {
         return count();
       },
       items: (from, to) => {
-        const items = said.slice(from, Math.min(to, count()));
+        const items = stored.slice(from, Math.min(to, count()));
         this.itemsRead += items.length;
         return items;
       },
       append: (items) => {
         invariant(held === null, 'what was captured is not added to');
-        said.push(...items);
+        stored.push(...items);
       },
       release: () => {
         this.snapshotsAlive -= 1;

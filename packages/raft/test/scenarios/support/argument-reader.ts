@@ -2,7 +2,7 @@ import type { Cursor, Index, Term } from '@smalti/core';
 import type { Command } from './script.ts';
 
 /** The arguments of a command. An argument that is never read is an error. */
-export class Words {
+export class ArgumentReader {
   readonly #args: string[];
   readonly #options: Map<string, string>;
 

@@ -5,17 +5,17 @@ import type { Message } from '../../../src/engine/messages.ts';
 import { append } from '../../engine/support/engine-harness.ts';
 import { anchorAt, command as draft, key, member } from '../../engine/support/members.ts';
 import type { TestNode } from '../../engine/support/test-node.ts';
-import { toCursor, toNumber, Words } from './argument-reader.ts';
+import { ArgumentReader, toCursor, toNumber } from './argument-reader.ts';
 import { entries as describeEntries, status } from './describe.ts';
 import { committed, vote } from './quorum-tables.ts';
 import type { Command } from './script.ts';
 import { World } from './world.ts';
 
 /** Returns a function that runs one script's commands in a shared world. It returns each command's trace, and throws on failure. */
-export function runner(): (command: Command) => readonly string[] {
+export function createRunner(): (command: Command) => readonly string[] {
   const state: { world?: World } = {};
   return (command) => {
-    const words = new Words(command);
+    const words = new ArgumentReader(command);
     const table = TABLES[command.name];
     if (table !== undefined) return table(command);
     if (command.name === 'nodes') state.world = begin(words);
@@ -29,12 +29,12 @@ export function runner(): (command: Command) => readonly string[] {
     run(world, words);
     words.end();
     const trace = world.trace.take();
-    const silent = world.trace.muted || ARRANGING.has(command.name);
+    const silent = world.trace.muted || SETUP_COMMANDS.has(command.name);
     return trace.length === 0 && !silent ? ['(nothing)'] : trace;
   };
 }
 
-function begin(words: Words): World {
+function begin(words: ArgumentReader): World {
   const tune: {
     -readonly [key in 'windowBytes' | 'maxAppendBytes' | 'maxInflightBytes' | 'leaseMs']?: number;
   } = {};
@@ -59,7 +59,7 @@ function begin(words: Words): World {
   return new World({
     names,
     learners,
-    strangers,
+    nonMembers: strangers,
     logs: new Map(logs),
     terms: new Map(terms),
     quick: disks === 'quick',
@@ -67,14 +67,14 @@ function begin(words: Words): World {
   });
 }
 
-type Run = (world: World, words: Words) => void;
+type Run = (world: World, words: ArgumentReader) => void;
 
 function showAll(world: World): void {
   const all = [...world.nodes.values()];
-  for (const node of all) world.trace.say(status(node, all));
+  for (const node of all) world.trace.record(status(node, all));
 }
 
-function nodesOr(world: World, words: Words): string[] {
+function nodesOr(world: World, words: ArgumentReader): string[] {
   const names = words.rest();
   return names.length > 0 ? names : [...world.nodes.keys()];
 }
@@ -83,19 +83,22 @@ function nodesOr(world: World, words: Words): string[] {
  * Selects messages in flight by `a->b`, where `*` is any node, and then either by message type or by a number `n`, which takes the
  * oldest `n`.
  */
-function lettersOf(world: World, words: Words): { from: string; to: string; message: Message }[] {
+function selectMessages(
+  world: World,
+  words: ArgumentReader,
+): { from: string; to: string; message: Message }[] {
   const limit = words.lastIf((word) => !word.includes('->'));
-  const most = limit !== undefined && /^\d+$/.test(limit) ? Number(limit) : Number.POSITIVE_INFINITY;
-  const type = most === Number.POSITIVE_INFINITY ? limit : undefined;
-  return linksOf(world, words).flatMap(({ from, to }) => {
+  const max = limit !== undefined && /^\d+$/.test(limit) ? Number(limit) : Number.POSITIVE_INFINITY;
+  const type = max === Number.POSITIVE_INFINITY ? limit : undefined;
+  return selectLinks(world, words).flatMap(({ from, to }) => {
     const waiting = world.links
       .waiting(from, to)
       .filter((message) => type === undefined || message.type === type);
-    return waiting.slice(0, most).map((message) => ({ from, to, message }));
+    return waiting.slice(0, max).map((message) => ({ from, to, message }));
   });
 }
 
-function linksOf(world: World, words: Words): { from: string; to: string }[] {
+function selectLinks(world: World, words: ArgumentReader): { from: string; to: string }[] {
   const all = [...world.nodes.keys()];
   const chosen = (name: string): string[] => (name === '*' ? all : [world.node(name).name]);
   const links = words.rest().flatMap((word) => {
@@ -107,15 +110,15 @@ function linksOf(world: World, words: Words): { from: string; to: string }[] {
   return links;
 }
 
-function eachLetter(take: (world: World, from: string, to: string, message: Message) => void): Run {
+function forEachMessage(take: (world: World, from: string, to: string, message: Message) => void): Run {
   return (world, words) => {
-    const letters = lettersOf(world, words);
-    if (letters.length === 0) throw new Error('nothing is under way there');
-    for (const { from, to, message } of letters) take(world, from, to, message);
+    const selected = selectMessages(world, words);
+    if (selected.length === 0) throw new Error('nothing is in flight there');
+    for (const { from, to, message } of selected) take(world, from, to, message);
   };
 }
 
-function pairOf(words: Words): [string, string] {
+function parseNodePair(words: ArgumentReader): [string, string] {
   return [words.next('a node'), words.next('another node')];
 }
 
@@ -127,16 +130,16 @@ const DISKS: Readonly<Record<string, (world: World, node: TestNode) => void>> = 
   },
   roomy: (world, node) => {
     node.disk.full = false;
-    world.give(node, { type: 'space-back' });
+    world.sendInput(node, { type: 'space-back' });
   },
 };
 
-function anchorOf(words: Words): Anchor {
+function parseAnchor(words: ArgumentReader): Anchor {
   const { index, term } = toCursor(words.next('the entry of a checkpoint'));
   return anchorAt(index, term);
 }
 
-type Ask = (world: World, words: Words, epoch: number, node: TestNode) => Input;
+type Ask = (world: World, words: ArgumentReader, epoch: number, node: TestNode) => Input;
 
 const SESSION: Readonly<Record<string, Ask>> = {
   append: (world, words, epoch) => {
@@ -146,7 +149,7 @@ const SESSION: Readonly<Record<string, Ask>> = {
     return { type: 'session-append', epoch, entries };
   },
   install: (world, words, epoch, node) => {
-    const anchor = anchorOf(words);
+    const anchor = parseAnchor(words);
     // Mark the checkpoint as agreed first, so that a restart finishes the install.
     if (node.engine.mayInstall(epoch, anchor) === null) node.disk.anchor = anchor;
     return { type: 'session-install', epoch, anchor, ...world.stateAt(anchor.at.index) };
@@ -156,7 +159,7 @@ const SESSION: Readonly<Record<string, Ask>> = {
 };
 
 /** The setup commands. If one of them has no effect, its trace does not have to say so. */
-const ARRANGING = new Set(['log-level', 'cut', 'heal', 'disk', 'rot', 'sleep', 'checkpoint']);
+const SETUP_COMMANDS = new Set(['log-level', 'cut', 'heal', 'disk', 'rot', 'sleep', 'checkpoint']);
 
 const COMMANDS: Readonly<Record<string, Run>> = {
   'log-level': (world, words) => {
@@ -181,14 +184,14 @@ const COMMANDS: Readonly<Record<string, Run>> = {
     const node = world.alive(words.next('a node'));
     node.clock += words.number('a time');
   },
-  deliver: eachLetter((world, from, to, message) => world.deliver(from, to, message)),
-  drop: eachLetter((world, from, to, message) => world.drop(from, to, message)),
+  deliver: forEachMessage((world, from, to, message) => world.deliver(from, to, message)),
+  drop: forEachMessage((world, from, to, message) => world.drop(from, to, message)),
   cut: (world, words) => {
-    for (const { from, to } of linksOf(world, words)) world.links.cut(from, to);
+    for (const { from, to } of selectLinks(world, words)) world.links.cut(from, to);
   },
   heal: (world) => world.links.heal(),
-  bond: (world, words) => world.bond(...pairOf(words)),
-  unbond: (world, words) => world.unbond(...pairOf(words)),
+  bond: (world, words) => world.bond(...parseNodePair(words)),
+  unbond: (world, words) => world.unbond(...parseNodePair(words)),
   persist: (world, words) => {
     const count = words.lastIf((word) => word === 'all' || /^\d+$/.test(word));
     for (const name of words.rest()) {
@@ -206,22 +209,22 @@ const COMMANDS: Readonly<Record<string, Run>> = {
   },
   propose: (world, words) => {
     const node = world.alive(words.next('a node'));
-    world.give(node, { type: 'propose', drafts: words.rest().map(draft) });
+    world.sendInput(node, { type: 'propose', drafts: words.rest().map(draft) });
   },
   fill: (world, words) => {
     const node = world.alive(words.next('a node'));
     const count = words.number('how many');
     const bytes = toNumber(words.option('bytes') ?? '8');
     for (let i = 1; i <= count; i++) {
-      world.give(node, { type: 'propose', drafts: [draft(`fill ${i}`.padEnd(bytes, '.'))] });
+      world.sendInput(node, { type: 'propose', drafts: [draft(`fill ${i}`.padEnd(bytes, '.'))] });
     }
   },
   read: (world, words) => {
     const node = world.alive(words.next('a node'));
     node.reads += 1;
-    world.give(node, { type: 'read', id: node.reads });
+    world.sendInput(node, { type: 'read', id: node.reads });
   },
-  serve: (world, words) => world.serve(world.alive(words.next('a node'))),
+  serve: (world, words) => world.answerLogRead(world.alive(words.next('a node'))),
   stabilize: (world, words) => world.stabilize(nodesOr(world, words)),
   crash: (world, words) => {
     world.crash(world.alive(words.next('a node')), toNumber(words.option('landed') ?? '0'));
@@ -229,7 +232,7 @@ const COMMANDS: Readonly<Record<string, Run>> = {
   rot: (world, words) => {
     const node = world.node(words.next('a node'));
     if (node.alive) throw new Error(`${node.name} is up: a disk is found damaged when it is opened`);
-    node.disk.rot(words.number('how many entries'));
+    node.disk.loseLastWrite(words.number('how many entries'));
   },
   restart: (world, words) => {
     const node = world.node(words.next('a node'));
@@ -243,23 +246,23 @@ const COMMANDS: Readonly<Record<string, Run>> = {
     const ask = SESSION[what];
     if (ask === undefined) throw new Error(`sessions ask to ${Object.keys(SESSION).join(', ')}, not ${what}`);
     const epoch = words.option('epoch') ?? `${node.engine.session?.epoch ?? 0}`;
-    world.give(node, ask(world, words, toNumber(epoch), node));
+    world.sendInput(node, ask(world, words, toNumber(epoch), node));
   },
   /** `checkpoint a 7.2` stores a complete, agreed checkpoint on node a. */
   checkpoint: (world, words) => {
     const node = world.alive(words.next('a node'));
-    node.disk.anchor = anchorOf(words);
-    world.give(node, { type: 'anchor', anchor: node.disk.anchor });
+    node.disk.anchor = parseAnchor(words);
+    world.sendInput(node, { type: 'anchor', anchor: node.disk.anchor });
   },
   prune: (world, words) => {
     const node = world.alive(words.next('a node'));
-    world.give(node, { type: 'prune', through: words.number('an index') as Index });
+    world.sendInput(node, { type: 'prune', through: words.number('an index') as Index });
     node.disk.prune(node.engine.base.index);
-    world.trace.say(`${node.name} has a log from ${node.engine.base.index + 1}`);
+    world.trace.record(`${node.name} has a log from ${node.engine.base.index + 1}`);
   },
   repair: (world, words) => {
     const node = world.alive(words.next('a node'));
-    world.give(node, { type: 'repair', anchor: anchorOf(words) });
+    world.sendInput(node, { type: 'repair', anchor: parseAnchor(words) });
   },
   /** `change a add=d promote=b,c remove=c` requests a single membership change, whose steps are ordered by kind of option. */
   change: (world, words) => {
@@ -274,21 +277,21 @@ const COMMANDS: Readonly<Record<string, Run>> = {
     for (const name of names('promote')) changes.push({ type: 'promote', node: name });
     for (const name of names('demote')) changes.push({ type: 'demote', node: name });
     for (const name of names('remove')) changes.push({ type: 'remove', node: key(name) });
-    world.give(node, { type: 'change', changes, force });
+    world.sendInput(node, { type: 'change', changes, force });
   },
   transfer: (world, words) => {
     const node = world.alive(words.next('a node'));
     const [to] = words.rest();
-    world.give(node, { type: 'transfer', to: to === undefined ? null : key(to) });
+    world.sendInput(node, { type: 'transfer', to: to === undefined ? null : key(to) });
   },
   'step-down': (world, words) => {
     const node = world.alive(words.next('a node'));
     const reason = words.next('a reason');
-    world.give(node, { type: 'step-down', reason, lasting: words.option('lasting') === 'yes' });
+    world.sendInput(node, { type: 'step-down', reason, lasting: words.option('lasting') === 'yes' });
   },
   /** Delivers an append that no node sent. */
   forge: (world, words) => {
-    const [from, to] = pairOf(words);
+    const [from, to] = parseNodePair(words);
     const term = toNumber(words.option('term') ?? '');
     const prev = toCursor(words.option('prev') ?? '');
     const terms = words.option('terms')?.split(',').map(toNumber) ?? [];
@@ -296,11 +299,11 @@ const COMMANDS: Readonly<Record<string, Run>> = {
   },
   status: (world, words) => {
     const all = [...world.nodes.values()];
-    for (const name of nodesOr(world, words)) world.trace.say(status(world.node(name), all));
+    for (const name of nodesOr(world, words)) world.trace.record(status(world.node(name), all));
   },
   log: (world, words) => {
     for (const name of nodesOr(world, words)) {
-      world.trace.say(`${name}: ${describeEntries(world.node(name).disk.visible)}`);
+      world.trace.record(`${name}: ${describeEntries(world.node(name).disk.visible)}`);
     }
   },
 };

@@ -10,7 +10,7 @@ import {
   payloadOf,
 } from '@smalti/core';
 import type { Effect } from '../../../src/engine/io.ts';
-import { configurationOf } from '../../../src/engine/log/log.ts';
+import { decodeEntryConfiguration } from '../../../src/engine/log/log.ts';
 import type { Message } from '../../../src/engine/messages.ts';
 import type { SessionView } from '../../../src/engine/view.ts';
 import { nameOf } from '../../engine/support/members.ts';
@@ -18,8 +18,8 @@ import type { TestNode } from '../../engine/support/test-node.ts';
 
 /* Formats traces. An entry is written `index.term`, as in `5.2`; two entries with the same name are identical. */
 
-const LONGEST_LIST = 4;
-const LONGEST_TEXT = 12;
+const MAX_LISTED_ENTRIES = 4;
+const MAX_TEXT_LENGTH = 12;
 
 export function cursor({ index, term }: Cursor): string {
   return `${index}.${term}`;
@@ -29,16 +29,16 @@ function entry(of: Entry): string {
   const name = cursor(of);
   if (of.kind === EntryKind.genesis) return `${name} (genesis)`;
   if (of.kind === EntryKind.empty) return `${name} (empty)`;
-  const brought = configurationOf(of);
+  const brought = decodeEntryConfiguration(of);
   if (brought !== null) return `${name} (${members(brought)})`;
   const text = new TextDecoder().decode(payloadOf(of));
   if (text === name) return name;
-  return `${name} "${text.length > LONGEST_TEXT ? `${text.slice(0, LONGEST_TEXT)}…` : text}"`;
+  return `${name} "${text.length > MAX_TEXT_LENGTH ? `${text.slice(0, MAX_TEXT_LENGTH)}…` : text}"`;
 }
 
 /** Lists a few entries individually, and many as runs of one term each. */
 export function entries(of: readonly Entry[]): string {
-  if (of.length <= LONGEST_LIST) return of.map(entry).join(', ');
+  if (of.length <= MAX_LISTED_ENTRIES) return of.map(entry).join(', ');
   const runs: { first: Entry; last: Entry }[] = [];
   for (const each of of) {
     const run = runs.at(-1);
@@ -111,7 +111,7 @@ export function message(of: Message): string {
 }
 
 export function write(of: Extract<Effect, { type: 'persist' }>): string {
-  const cut = of.truncateFrom === null ? [] : [`cut from ${of.truncateFrom}`];
+  const cut = of.truncateFrom === null ? [] : [`truncate from ${of.truncateFrom}`];
   const added = of.entries.length === 0 ? [] : [entries(of.entries)];
   const state = of.hardState === null ? [] : [hardState(of.hardState)];
   return `#${of.seq}: ${[...cut, ...added, ...state].join('; ')}`;
@@ -125,10 +125,10 @@ export function reset(of: Extract<Effect, { type: 'reset' }>): string {
 /** Formats an effect on one line. Sends and writes are traced by the code that carries them out. */
 export function effect(name: string, of: Exclude<Effect, { type: 'send' | 'persist' | 'reset' }>): string {
   switch (of.type) {
-    case 'beat':
-      return `${name} lets pulses beat for ${of.to}`;
-    case 'rest':
-      return `${name} rests under ${of.under}`;
+    case 'send-keepalives':
+      return `${name} sends keepalives to ${of.to}`;
+    case 'quiesce':
+      return `${name} is quiescent under ${of.under}`;
     case 'commit':
       return `${name} commits up to ${of.index}`;
     case 'proposed':
@@ -191,7 +191,7 @@ function role(of: string, term: number, leader: MemberKey | null): string {
   return of === 'follower' ? `follower of ${member(leader)} in term ${term}` : `${of} in term ${term}`;
 }
 
-function sessionMust(open: SessionView): string {
+function describeSessionGoal(open: SessionView): string {
   const anchor = open.anchor === null ? '' : `, checkpoint at ${cursor(open.anchor.at)}`;
   return open.mustInstall ? `${anchor}, must install` : anchor;
 }
@@ -211,10 +211,10 @@ export function status({ name, alive, engine, disk }: TestNode, others: readonly
     ...(open === null
       ? []
       : [
-          `session ${open.epoch} has ${cursor(open.end)} of ${cursor(open.position)}, ceiling ${open.ceiling}${sessionMust(open)}`,
+          `session ${open.epoch} has ${cursor(open.end)} of ${cursor(open.position)}, ceiling ${open.ceiling}${describeSessionGoal(open)}`,
         ]),
     ...(view.doubt ? ['in doubt'] : []),
-    ...(view.full ? ['disk full'] : []),
+    ...(view.isDiskFull ? ['disk full'] : []),
     ...(disk.pending.length > 0 ? [`writing ${disk.pending.map(({ seq }) => `#${seq}`).join(' ')}`] : []),
   ];
   return [`${name}: ${role(view.role, view.term, view.leader)}`, log, ...more].join('; ');

@@ -36,7 +36,7 @@ export function replay(script: string, run: (command: Command) => readonly strin
   const replayed = lines.flatMap((text, i) => {
     if (text === '' || text.startsWith('#')) return [text];
     if (/^\s/.test(text)) return [];
-    const trace = traceOf(text, i + 1, run);
+    const trace = runAndTrace(text, i + 1, run);
     traced += trace.length;
     return [text, ...trace];
   });
@@ -44,7 +44,7 @@ export function replay(script: string, run: (command: Command) => readonly strin
   return replayed.join('\n');
 }
 
-function traceOf(text: string, line: number, run: (command: Command) => readonly string[]): string[] {
+function runAndTrace(text: string, line: number, run: (command: Command) => readonly string[]): string[] {
   try {
     return run(parse(text, line)).map((each) => `  ${each}`);
   } catch (error) {

@@ -4,13 +4,13 @@ export class Trace {
   #lines: string[] = [];
   #depth = 0;
 
-  say(text: string): void {
+  record(text: string): void {
     if (!this.muted) this.#lines.push('  '.repeat(this.#depth) + text);
   }
 
   /** Groups the lines recorded during `what` under `cause`. */
-  under(cause: string, what: () => void): void {
-    this.say(cause);
+  groupUnder(cause: string, what: () => void): void {
+    this.record(cause);
     this.#depth += 1;
     what();
     this.#depth -= 1;

@@ -1,16 +1,16 @@
 import type { Entry, MemberKey } from '@smalti/core';
 import type { Effect, Input } from '../../../src/engine/io.ts';
-import { configurationOf } from '../../../src/engine/log/log.ts';
+import { decodeEntryConfiguration } from '../../../src/engine/log/log.ts';
 import type { Message } from '../../../src/engine/messages.ts';
 import type { EngineOptions } from '../../../src/engine/state/core.ts';
 import { Checker } from '../../engine/support/checker.ts';
 import {
   configuration,
+  createEngineOptions,
+  createLog,
   deepFreeze,
   hardState,
-  logOf,
   nameOf,
-  optionsOf,
 } from '../../engine/support/members.ts';
 import { TestDisk } from '../../engine/support/test-disk.ts';
 import { TestNode } from '../../engine/support/test-node.ts';
@@ -28,7 +28,7 @@ export interface WorldOptions {
   readonly names: readonly string[];
   readonly learners: readonly string[];
   /** Nodes that have entry 1 but are not in the configuration. */
-  readonly strangers: readonly string[];
+  readonly nonMembers: readonly string[];
   /** The terms of the commands after entry 1, for each node that has some. */
   readonly logs: ReadonlyMap<string, readonly number[]>;
   /** Each node's current term, if it differs from the term of its last entry. */
@@ -41,7 +41,7 @@ export interface WorldOptions {
 type ReadLog = Extract<Effect, { type: 'read-log' }>;
 
 const WALL = 1_000_000;
-const MANY_ROUNDS = 100;
+const MAX_ROUNDS = 100;
 
 /**
  * A set of engines that only a script advances. Each message waits for delivery, each write waits for completion, and each node has its
@@ -57,13 +57,13 @@ export class World {
 
   constructor(options: WorldOptions) {
     const voters = configuration(options.names, options.learners);
-    const names = [...options.names, ...options.learners, ...options.strangers];
+    const names = [...options.names, ...options.learners, ...options.nonMembers];
     for (const [i, name] of names.entries()) {
-      const log = logOf(voters, options.logs.get(name) ?? []);
+      const log = createLog(voters, options.logs.get(name) ?? []);
       const term = options.terms.get(name) ?? log.at(-1)?.term ?? 1;
       const disk = new TestDisk(hardState(term, null, 1), log);
       const tuned = (self: MemberKey, boot: number): EngineOptions =>
-        optionsOf(self, i + boot * 101, options.tune);
+        createEngineOptions(self, i + boot * 101, options.tune);
       const node = new TestNode(name, disk, tuned);
       this.nodes.set(name, node);
       if (options.quick) this.#quick.add(node);
@@ -87,16 +87,16 @@ export class World {
   /** Returns the log metadata of a checkpoint at that entry. */
   stateAt(index: number): { readonly configuration: Entry; readonly stamp: number } {
     const prefix = this.#checker.committed.slice(0, index);
-    const configuration = prefix.findLast((entry) => configurationOf(entry) !== null);
+    const configuration = prefix.findLast((entry) => decodeEntryConfiguration(entry) !== null);
     if (configuration === undefined) throw new Error(`nothing is committed up to ${index}`);
     return { configuration, stamp: prefix.at(-1)?.stamp ?? 0 };
   }
 
   /** Delivers one input, ends the event loop turn, and completes the writes if disks are quick. Returns only the effects of the input. */
-  give(node: TestNode, input: Input): readonly Effect[] {
+  sendInput(node: TestNode, input: Input): readonly Effect[] {
     const effects = this.#step(node, input);
     this.#step(node, { type: 'turn-end' });
-    if (this.#quick.has(node)) while (node.disk.pending.length > 0) this.#settle(node);
+    if (this.#quick.has(node)) while (node.disk.pending.length > 0) this.#finishWrite(node);
     return effects;
   }
 
@@ -111,34 +111,36 @@ export class World {
   tickOnce(node: TestNode): void {
     const deadline = node.engine.nextDeadline();
     node.clock = Math.max(node.clock, deadline);
-    this.trace.under(`${node.name} at ${Math.round(node.clock)} ms`, () => this.give(node, { type: 'tick' }));
+    this.trace.groupUnder(`${node.name} at ${Math.round(node.clock)} ms`, () =>
+      this.sendInput(node, { type: 'tick' }),
+    );
     if (node.engine.nextDeadline() <= deadline) throw new Error(`${node.name} is due for ever`);
   }
 
   deliver(from: string, to: string, message: Message): void {
     this.links.take(from, to, message);
     const node = this.alive(to);
-    this.trace.under(`${to} hears ${from}: ${describeMessage(message)}`, () => {
-      this.give(node, { type: 'message', from: this.node(from).key, message: deepFreeze(message) });
+    this.trace.groupUnder(`${to} receives from ${from}: ${describeMessage(message)}`, () => {
+      this.sendInput(node, { type: 'message', from: this.node(from).key, message: deepFreeze(message) });
     });
   }
 
   drop(from: string, to: string, message: Message): void {
     this.links.take(from, to, message);
-    this.trace.say(`lost: ${from} -> ${to} ${describeMessage(message)}`);
+    this.trace.record(`lost: ${from} -> ${to} ${describeMessage(message)}`);
   }
 
   /** Completes or fails the oldest write. */
   persist(node: TestNode): void {
     const [write] = node.disk.pending;
     if (write === undefined) throw new Error(`${node.name} writes nothing`);
-    const outcome = node.disk.full ? `the disk of ${node.name} has no room for` : `${node.name} has on disk`;
+    const outcome = node.disk.full ? `the disk of ${node.name} has no space for` : `${node.name} has on disk`;
     const all = write.type === 'reset' ? describeReset(write) : describeWrite(write);
     const what = node.disk.full ? `#${write.seq} and all after it` : all;
-    this.trace.under(`${outcome} ${what}`, () => this.#settle(node));
+    this.trace.groupUnder(`${outcome} ${what}`, () => this.#finishWrite(node));
   }
 
-  #settle(node: TestNode): void {
+  #finishWrite(node: TestNode): void {
     const { disk } = node;
     const input: Input = disk.full
       ? { type: 'disk-full', ...disk.refuseAll() }
@@ -156,20 +158,20 @@ export class World {
   }
 
   /** Answers the oldest read of old entries. */
-  serve(node: TestNode): void {
+  answerLogRead(node: TestNode): void {
     const read = this.#reading.get(node)?.shift();
     if (read === undefined) throw new Error(`${node.name} asks its disk for nothing`);
     const { ticket, first, last, maxBytes } = read;
     const entries = node.disk.read(first, last, maxBytes);
-    this.trace.under(`${node.name} has read ${first}..${entries.at(-1)?.index ?? first}`, () =>
-      this.give(node, { type: 'log-read', ticket, entries }),
+    this.trace.groupUnder(`${node.name} has read ${first}..${entries.at(-1)?.index ?? first}`, () =>
+      this.sendInput(node, { type: 'log-read', ticket, entries }),
     );
   }
 
   /** Completes writes and delivers messages among these nodes until none are left. Time does not advance. */
   stabilize(names: readonly string[]): void {
     for (let round = 0; this.#round(names); round++) {
-      if (round > MANY_ROUNDS) throw new Error('it does not come to rest');
+      if (round > MAX_ROUNDS) throw new Error('it does not come to rest');
     }
   }
 
@@ -181,7 +183,7 @@ export class World {
         this.persist(node);
         moved = true;
       }
-      for (; (this.#reading.get(node)?.length ?? 0) > 0; moved = true) this.serve(node);
+      for (; (this.#reading.get(node)?.length ?? 0) > 0; moved = true) this.answerLogRead(node);
     }
     for (const from of names) {
       for (const to of names) {
@@ -198,16 +200,16 @@ export class World {
     const [one, two] = [this.alive(a), this.alive(b)];
     this.unbond(a, b);
     this.links.bond(a, b);
-    this.give(one, { type: 'bonded', peer: two.key, boot: `${two.boot}` });
-    this.give(two, { type: 'bonded', peer: one.key, boot: `${one.boot}` });
+    this.sendInput(one, { type: 'bonded', peer: two.key, boot: `${two.boot}` });
+    this.sendInput(two, { type: 'bonded', peer: one.key, boot: `${one.boot}` });
   }
 
   /** Ends the connection and drops its messages in flight. */
   unbond(a: string, b: string): void {
     const [one, two] = [this.node(a), this.node(b)];
     if (!this.links.unbond(a, b)) return;
-    if (one.alive) this.give(one, { type: 'unbonded', peer: two.key });
-    if (two.alive) this.give(two, { type: 'unbonded', peer: one.key });
+    if (one.alive) this.sendInput(one, { type: 'unbonded', peer: two.key });
+    if (two.alive) this.sendInput(two, { type: 'unbonded', peer: one.key });
   }
 
   /** Crashes the node. The first `landed` writes in flight reach the disk, but are not acknowledged. */
@@ -221,7 +223,7 @@ export class World {
   restart(node: TestNode): void {
     node.restart();
     const { anchor } = node.disk;
-    if (anchor !== null) this.give(node, { type: 'anchor', anchor });
+    if (anchor !== null) this.sendInput(node, { type: 'anchor', anchor });
     for (const other of this.nodes.values())
       if (other !== node && other.alive) this.bond(node.name, other.name);
   }
@@ -229,22 +231,22 @@ export class World {
   #step(node: TestNode, input: Input): readonly Effect[] {
     this.#checker.beforeStep(node, input);
     const effects = deepFreeze(node.engine.step(node.clock, node.clock + WALL, deepFreeze(input)));
-    for (const effect of effects) this.#carryOut(node, effect);
+    for (const effect of effects) this.#runEffect(node, effect);
     this.#checker.afterStep(node);
     return effects;
   }
 
-  #carryOut(node: TestNode, effect: Effect): void {
-    this.#checker.effect(node, effect);
+  #runEffect(node: TestNode, effect: Effect): void {
+    this.#checker.checkEffect(node, effect);
     switch (effect.type) {
       case 'persist':
         node.disk.pending.push(effect);
-        this.trace.say(`${node.name} writes ${describeWrite(effect)}`);
+        this.trace.record(`${node.name} writes ${describeWrite(effect)}`);
         return;
       case 'reset': {
         const prefix = this.#checker.committed.slice(0, effect.cursor.index);
         node.disk.pending.push({ ...effect, prefix });
-        this.trace.say(`${node.name} resets ${describeReset(effect)}`);
+        this.trace.record(`${node.name} resets ${describeReset(effect)}`);
         return;
       }
       case 'send':
@@ -258,12 +260,12 @@ export class World {
         break;
       default:
     }
-    this.trace.say(describeEffect(node.name, effect));
+    this.trace.record(describeEffect(node.name, effect));
   }
 
   #send(node: TestNode, key: MemberKey, message: Message): void {
     const to = nameOf(key);
     const lost = this.links.put(node.name, to, message) ? '' : ' (lost)';
-    this.trace.say(`${node.name} -> ${to} ${describeMessage(message)}${lost}`);
+    this.trace.record(`${node.name} -> ${to} ${describeMessage(message)}${lost}`);
   }
 }

@@ -47,7 +47,7 @@ export const CATCH_UP: readonly Bug[] = [
       'asked-once-where-it-joins': {
         what: 'H11: A leader does not repeat a probe that gets no reply',
         file: 'packages/raft/src/engine/replication/replication.ts',
-        find: '      else progress.asked = null;\n',
+        find: '      else progress.probeIndex = null;\n',
         replace: '',
       },
     },
@@ -57,7 +57,7 @@ export const CATCH_UP: readonly Bug[] = [
       what: 'H11: A node starts no election during a sync session, or after one',
       file: 'packages/raft/src/engine/elections/election.ts',
       find: '  if (!mayLead || core.disk.full || diskIsStalled(core)) {',
-      replace: '  if (core.sessions > 0 || !mayLead || core.disk.full || diskIsStalled(core)) {',
+      replace: '  if (core.syncSessionCount > 0 || !mayLead || core.disk.full || diskIsStalled(core)) {',
     },
   }),
   ...foundBy(
@@ -91,7 +91,7 @@ export const CATCH_UP: readonly Bug[] = [
       'keeps-whatever-comes': {
         what: "H20: A leader's entries during a session are sent and buffered without a limit",
         file: 'packages/raft/src/engine/sync-session/session.ts',
-        find: '    if (kept.bytes + entryMemoryBytes(entry) > core.options.maxInflightBytes) break;\n',
+        find: '    if (buffered.bytes + entryMemoryBytes(entry) > core.options.maxInflightBytes) break;\n',
         replace: '',
         also: [
           {
@@ -103,21 +103,25 @@ export const CATCH_UP: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy('packages/raft/test/engine/sync-session/catch-up.test.ts', /refuses genuine entries of a deposed leader/, {
-    'terms-not-looked-up': {
-      what: "H44: A session's entries are accepted without checking the leader's term table",
-      file: 'packages/raft/src/engine/sync-session/session-requests.ts',
-      find: '    if (term !== entry.term)\n',
-      replace: '    if (entry.index <= session.end.index && term !== entry.term)\n',
-      also: [
-        {
-          file: 'packages/raft/src/catch-up/session-writes.ts',
-          find: '    if (term !== entry.term) throw this.#wrongTerm(entry.index, entry.term, term);',
-          replace: '',
-        },
-      ],
+  ...foundBy(
+    'packages/raft/test/engine/sync-session/catch-up.test.ts',
+    /refuses genuine entries of a deposed leader/,
+    {
+      'terms-not-looked-up': {
+        what: "H44: A session's entries are accepted without checking the leader's term table",
+        file: 'packages/raft/src/engine/sync-session/session-requests.ts',
+        find: '    if (term !== entry.term)\n',
+        replace: '    if (entry.index <= session.end.index && term !== entry.term)\n',
+        also: [
+          {
+            file: 'packages/raft/src/catch-up/session-writes.ts',
+            find: '    if (term !== entry.term) throw this.#wrongTermError(entry.index, entry.term, term);',
+            replace: '',
+          },
+        ],
+      },
     },
-  }),
+  ),
   ...foundBy(
     'tooling/integration-tests/test/plugins/changed-strategies.test.ts',
     /is refused if it adds one, and continues with namedBy/,

@@ -7,9 +7,9 @@ export const CHECKPOINTS: readonly Bug[] = [
     'captured-later': {
       what: 'H16: A state is captured a moment after its marker was applied',
       file: 'packages/raft/src/machine/applier.ts',
-      find: '      this.#deps.passed(entry);',
+      find: '      this.#deps.onEntryApplied(entry);',
       replace:
-        '      if (entry.kind === EntryKind.marker) this.#clock.setTimer(20, () => this.#deps.passed(entry));\n      else this.#deps.passed(entry);',
+        '      if (entry.kind === EntryKind.marker) this.#clock.setTimer(20, () => this.#deps.onEntryApplied(entry));\n      else this.#deps.onEntryApplied(entry);',
     },
   }),
   ...foundBy(simulate, /^one marker is open at a time:/, {
@@ -17,9 +17,9 @@ export const CHECKPOINTS: readonly Bug[] = [
       what: 'H26: A marker is written while another one is open',
       seed: 4,
       file: 'packages/raft/src/checkpoints/agreement.ts',
-      find: '    return open === null ? this.#mark(now) : this.#decide(open, term, now);',
+      find: '    return openMarker === null ? this.#proposeMarkerIfDue(now) : this.#decide(openMarker, term, now);',
       replace:
-        '    return open === null || this.#checkpointsInLog().entries > 40 ? this.#mark(now) : this.#decide(open, term, now);',
+        '    return openMarker === null || this.#checkpointsInLog().entries > 40 ? this.#proposeMarkerIfDue(now) : this.#decide(openMarker, term, now);',
     },
   }),
   ...foundBy(simulate, /^every replica applies the same commands:/, {
@@ -35,7 +35,8 @@ export const CHECKPOINTS: readonly Bug[] = [
       seed: 4,
       file: 'packages/raft/src/machine/applier.ts',
       find: '      installChecked(machine,',
-      replace: '      if (this.#at.index > 0) state.machine.release();\n      else installChecked(machine,',
+      replace:
+        '      if (this.#lastApplied.index > 0) state.machine.release();\n      else installChecked(machine,',
     },
   }),
   ...foundBy(simulate, /^a majority has reported each agreed root:/, {
@@ -72,7 +73,7 @@ export const CHECKPOINTS: readonly Bug[] = [
       seed: 4,
       file: 'packages/raft/src/machine/applier.ts',
       find: '    this.#sessions = sessions;\n    this.version',
-      replace: '    if (this.#at.index === 0) this.#sessions = sessions;\n    this.version',
+      replace: '    if (this.#lastApplied.index === 0) this.#sessions = sessions;\n    this.version',
     },
   }),
   ...foundBy('packages/storage-chunks/test/turns.test.ts', /while garbage is collected/, {
@@ -159,9 +160,9 @@ export const CHECKPOINTS: readonly Bug[] = [
       'agreed-by-who-votes-now': {
         what: 'H40: Reports are counted by the newest configuration, not by the one at the marker',
         file: 'packages/raft/src/checkpoints/agreement.ts',
-        find: '    const verdict = verdictOf(open.configuration, this.#reports.of(marker));',
+        find: '    const verdict = tallyReports(open.configuration, this.#reports.rootsAt(marker));',
         replace:
-          '    const verdict = verdictOf(this.#checkpointsInLog().configuration ?? open.configuration, this.#reports.of(marker));',
+          '    const verdict = tallyReports(this.#checkpointsInLog().configuration ?? open.configuration, this.#reports.rootsAt(marker));',
       },
     },
   ),
@@ -174,7 +175,7 @@ export const CHECKPOINTS: readonly Bug[] = [
         file: 'packages/raft/src/checkpoints/checkpointer.ts',
         find: '      this.#kept.agreed({ at, root: outcome.root });',
         replace:
-          '      this.#kept.agreed({ at, root: isAnchor(this.#own, at) ? (this.#own?.root ?? outcome.root) : outcome.root });',
+          '      this.#kept.agreed({ at, root: isAnchor(this.#lastOwnCheckpoint, at) ? (this.#lastOwnCheckpoint?.root ?? outcome.root) : outcome.root });',
       },
     },
   ),
@@ -185,8 +186,8 @@ export const CHECKPOINTS: readonly Bug[] = [
       'pruned-to-the-commit': {
         what: 'H41: The log is pruned up to the commit index',
         file: 'packages/raft/src/engine/sync-session/anchors.ts',
-        find: '  const most = Math.min(through, core.commit, core.anchor?.at.index ?? 0) as Index;',
-        replace: '  const most = core.commit;',
+        find: '  const max = Math.min(through, core.commit, core.anchor?.at.index ?? 0) as Index;',
+        replace: '  const max = core.commit;',
       },
     },
   ),
@@ -246,17 +247,17 @@ export const CHECKPOINTS: readonly Bug[] = [
       'reported-once': {
         what: 'H46: A report is sent only once, even if it is lost or the leader changes',
         file: 'packages/raft/src/members/member-reports.ts',
-        find: '    if (leader !== this.#to || term !== this.#term) this.#lastSent = null;\n',
+        find: '    if (leader !== this.#lastRecipient || term !== this.#term) this.#lastSent = null;\n',
         replace: '',
         also: [
           {
             file: 'packages/raft/src/members/member-reports.ts',
-            find: '    if (isSame(this.#lastSent, report) && (!lasts || now < this.#next)) {\n      return lasts ? this.#next - now : Number.POSITIVE_INFINITY;',
+            find: '    if (isSame(this.#lastSent, report) && (!lasts || now < this.#nextSendAt)) {\n      return lasts ? this.#nextSendAt - now : Number.POSITIVE_INFINITY;',
             replace: '    if (isSame(this.#lastSent, report)) {\n      return Number.POSITIVE_INFINITY;',
           },
           {
             file: 'packages/raft/src/members/member-reports.ts',
-            find: '    if (member === this.#to) this.#lastSent = null;',
+            find: '    if (member === this.#lastRecipient) this.#lastSent = null;',
             replace: '    void member;',
           },
         ],

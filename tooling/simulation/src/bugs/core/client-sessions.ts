@@ -8,7 +8,7 @@ export const CLIENT_SESSIONS: readonly Bug[] = [
       what: 'H6: A command that may have arrived is reported as not applied',
       seed: 4,
       file: 'packages/raft/src/calls/request.ts',
-      find: "  return request.state === 'queued' && !request.copies ? 'not-applied' : 'unknown';",
+      find: "  return request.state === 'queued' && !request.mayHaveCopyInFlight ? 'not-applied' : 'unknown';",
       replace: "  return request.state === 'done' ? 'unknown' : 'not-applied';",
     },
     'out-of-order-accepted': {
@@ -38,9 +38,9 @@ export const CLIENT_SESSIONS: readonly Bug[] = [
       what: 'H7: A command that may have arrived is resent under another sequence number',
       seed: 9,
       file: 'packages/raft/src/calls/commands.ts',
-      find: '      request.copies = true;',
+      find: '      request.mayHaveCopyInFlight = true;',
       replace:
-        '      request.copies = true;\n      request.session?.leave(request, request.sequence);\n      if (request.commands.length > 0) request.envelopes = [];',
+        '      request.mayHaveCopyInFlight = true;\n      request.session?.removeWaiter(request, request.sequence);\n      if (request.commands.length > 0) request.envelopes = [];',
     },
   }),
   ...foundBy(simulate, /^a state equals the result of replay:/, {
@@ -56,7 +56,7 @@ export const CLIENT_SESSIONS: readonly Bug[] = [
     'waits-again-said-not-applied': {
       what: 'H6: A command that waits to be resent is reported as not applied, although its first copy may be',
       file: 'packages/raft/src/calls/request.ts',
-      find: "  return request.state === 'queued' && !request.copies ? 'not-applied' : 'unknown';",
+      find: "  return request.state === 'queued' && !request.mayHaveCopyInFlight ? 'not-applied' : 'unknown';",
       replace: "  return request.state === 'queued' ? 'not-applied' : 'unknown';",
     },
   }),

@@ -20,7 +20,7 @@ export const ELECTIONS: readonly Bug[] = [
     'messages-before-term': {
       what: 'H5: Messages of a term are sent before the term is on disk',
       file: 'packages/raft/src/engine/persistence.ts',
-      find: '    if (letter.needs > disk.durableSeq) break;\n',
+      find: '    if (queued.needs > disk.durableSeq) break;\n',
       replace: '',
     },
   }),
@@ -83,7 +83,7 @@ export const ELECTIONS: readonly Bug[] = [
       seed: 4,
       file: 'packages/raft/src/bootstrap/bootstrap-decision.ts',
       find: '  if (first === mine) return',
-      replace: '  if (able.includes(mine)) return',
+      replace: '  if (eligible.includes(mine)) return',
     },
   }),
   ...foundBy(
@@ -110,36 +110,48 @@ export const ELECTIONS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy('packages/raft/test/engine/elections/election.test.ts', /refuse candidates whose log is behind/, {
-    'votes-for-anybody': {
-      what: "Raft §5.4.1: A vote ignores whether the candidate's log is up to date",
-      file: 'packages/raft/src/engine/elections/election.ts',
-      find: '  return last.term > ours.term || (last.term === ours.term && last.index >= ours.index);',
-      replace: '  return last.term >= 0 && ours.term >= 0;',
+  ...foundBy(
+    'packages/raft/test/engine/elections/election.test.ts',
+    /refuse candidates whose log is behind/,
+    {
+      'votes-for-anybody': {
+        what: "Raft §5.4.1: A vote ignores whether the candidate's log is up to date",
+        file: 'packages/raft/src/engine/elections/election.ts',
+        find: '  return last.term > ours.term || (last.term === ours.term && last.index >= ours.index);',
+        replace: '  return last.term >= 0 && ours.term >= 0;',
+      },
+      'votes-by-length': {
+        what: 'Raft §5.4.1: The longer log wins, whatever its last term',
+        file: 'packages/raft/src/engine/elections/election.ts',
+        find: '  return last.term > ours.term || (last.term === ours.term && last.index >= ours.index);',
+        replace: '  return last.index >= ours.index;',
+      },
     },
-    'votes-by-length': {
-      what: 'Raft §5.4.1: The longer log wins, whatever its last term',
-      file: 'packages/raft/src/engine/elections/election.ts',
-      find: '  return last.term > ours.term || (last.term === ours.term && last.index >= ours.index);',
-      replace: '  return last.index >= ours.index;',
+  ),
+  ...foundBy(
+    'packages/raft/test/engine/elections/doubt.test.ts',
+    /one damaged tail with the other holder down/,
+    {
+      'doubt-is-forgotten': {
+        what: 'H42: The vote of a node that may have lost entries counts like any other',
+        file: 'packages/raft/src/engine/elections/election.ts',
+        find: "message.granted ? (message.doubtful ? 'doubtful' : 'granted') : 'refused'",
+        replace: "message.granted ? 'granted' : 'refused'",
+      },
     },
-  }),
-  ...foundBy('packages/raft/test/engine/elections/doubt.test.ts', /one damaged tail with the other holder down/, {
-    'doubt-is-forgotten': {
-      what: 'H42: The vote of a node that may have lost entries counts like any other',
-      file: 'packages/raft/src/engine/elections/election.ts',
-      find: "message.granted ? (message.doubtful ? 'doubtful' : 'granted') : 'refused'",
-      replace: "message.granted ? 'granted' : 'refused'",
+  ),
+  ...foundBy(
+    'packages/raft/test/engine/elections/election.test.ts',
+    /came back under its old id without its disk/,
+    {
+      'wiped-disk-counts': {
+        what: 'H5: A node that lost its disk counts as its old incarnation',
+        file: 'packages/core/src/vocabulary/ids.ts',
+        find: '  return `${id}@${incarnation}` as MemberKey;',
+        replace: "  return `${id}@${incarnation.replaceAll(/./g, '0')}` as MemberKey;",
+      },
     },
-  }),
-  ...foundBy('packages/raft/test/engine/elections/election.test.ts', /came back under its old id without its disk/, {
-    'wiped-disk-counts': {
-      what: 'H5: A node that lost its disk counts as its old incarnation',
-      file: 'packages/core/src/vocabulary/ids.ts',
-      find: '  return `${id}@${incarnation}` as MemberKey;',
-      replace: "  return `${id}@${incarnation.replaceAll(/./g, '0')}` as MemberKey;",
-    },
-  }),
+  ),
   ...foundBy(
     'packages/raft/test/rollback/rollback-detector.test.ts',
     /starts in doubt if the rollback was already known/,
@@ -147,8 +159,8 @@ export const ELECTIONS: readonly Bug[] = [
       'marks-compared-by-number': {
         what: 'H48: A directory that lacks a mark which a peer remembers is treated as intact',
         file: 'packages/raft/src/rollback/rollback-detector.ts',
-        find: '    return !own.some((mark) => mark.number === number && mark.nonce === nonce);',
-        replace: '    return !own.some((mark) => mark.number <= number);',
+        find: '    return !own.some((generation) => generation.number === number && generation.nonce === nonce);',
+        replace: '    return !own.some((generation) => generation.number <= number);',
       },
     },
   ),
@@ -178,7 +190,7 @@ export const ELECTIONS: readonly Bug[] = [
             file: 'packages/raft/src/bootstrap/bootstrap.ts',
             find: '    if (this.#writing) return;\n    let genesisEntry',
             replace:
-              '    const { bootstrap } = this.#options;\n    if (this.#writing || (bootstrap && !this.#deps.met().some(({ peer }) => peer.bootstrapping))) return;\n    let genesisEntry',
+              '    const { bootstrap } = this.#options;\n    if (this.#writing || (bootstrap && !this.#deps.connectedPeers().some(({ peer }) => peer.bootstrapping))) return;\n    let genesisEntry',
           },
         ],
       },
@@ -192,7 +204,7 @@ export const ELECTIONS: readonly Bug[] = [
         what: 'H5: A node without peers bootstraps immediately whenever its directory is empty',
         file: 'packages/raft/src/bootstrap/bootstrap.ts',
         find: '    if (leftMs <= 0) {',
-        replace: '    if (leftMs <= listenMs) {',
+        replace: '    if (leftMs <= bootstrapDelayMs) {',
       },
     },
   ),

@@ -32,7 +32,7 @@ export const LOG_STORAGE: readonly Bug[] = [
     'full-and-silent': {
       what: 'H23: A node whose disk is full does not report it',
       file: 'packages/raft/src/group/status.ts',
-      find: "  if (view.full) return 'the disk is full';\n",
+      find: "  if (view.isDiskFull) return 'the disk is full';\n",
       replace: '',
     },
   }),

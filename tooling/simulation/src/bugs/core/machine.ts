@@ -15,8 +15,8 @@ export const MACHINE: readonly Bug[] = [
       'raised-by-who-has-not-told': {
         what: 'H43: A member that has not reported its version is not waited for',
         file: 'packages/raft/src/machine/version-raiser.ts',
-        find: '(this.#reports.present(key)?.machine ?? 0);',
-        replace: '(this.#reports.present(key)?.machine ?? this.#version.known.newest);',
+        find: '(this.#reports.getCurrent(key)?.machine ?? 0);',
+        replace: '(this.#reports.getCurrent(key)?.machine ?? this.#version.supported.newest);',
       },
     },
   ),

@@ -81,7 +81,8 @@ export const MEMBERS: readonly Bug[] = [
       what: 'H4: A change takes effect only when it is committed: until then the old voters commit',
       file: 'packages/raft/src/engine/replication/commit.ts',
       find: 'quorumIndex(core.log.configuration, matchOf)',
-      replace: 'quorumIndex((core.log.since(core.commit)[0] ?? core.log).configuration, matchOf)',
+      replace:
+        'quorumIndex((core.log.configurationsSince(core.commit)[0] ?? core.log).configuration, matchOf)',
     },
   }),
   ...foundBy(
@@ -119,15 +120,19 @@ export const MEMBERS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy('packages/raft/test/engine/replication/commit.test.ts', /does not count a leader that no longer votes/, {
-    'leader-counts-itself': {
-      what: 'Raft §6: A leader counts itself although it is no longer a voter',
-      file: 'packages/raft/src/engine/replication/commit.ts',
-      find: 'quorumIndex(core.log.configuration, matchOf)',
-      replace:
-        "quorumIndex({ ...core.log.configuration, voters: [...core.log.configuration.voters.filter((member) => member.id !== self.split('@')[0]), { id: self.split('@')[0], incarnation: self.split('@')[1] } as never] }, matchOf)",
+  ...foundBy(
+    'packages/raft/test/engine/replication/commit.test.ts',
+    /does not count a leader that no longer votes/,
+    {
+      'leader-counts-itself': {
+        what: 'Raft §6: A leader counts itself although it is no longer a voter',
+        file: 'packages/raft/src/engine/replication/commit.ts',
+        find: 'quorumIndex(core.log.configuration, matchOf)',
+        replace:
+          "quorumIndex({ ...core.log.configuration, voters: [...core.log.configuration.voters.filter((member) => member.id !== self.split('@')[0]), { id: self.split('@')[0], incarnation: self.split('@')[1] } as never] }, matchOf)",
+      },
     },
-  }),
+  ),
   ...foundBy('packages/raft/test/scenarios/scenarios.test.ts', /confchange-add-two-auto\.txt/, {
     'two-changes-at-once': {
       what: 'Raft §6: A change begins while another is in progress',
@@ -140,7 +145,7 @@ export const MEMBERS: readonly Bug[] = [
     'settled-for-good': {
       what: 'Raft §6: A leader that returns to a joint configuration mistakes it for the one that it had left',
       file: 'packages/raft/src/engine/elections/election.ts',
-      find: '  core.settled = 0 as Index;\n',
+      find: '  core.handledConfigurationIndex = 0 as Index;\n',
       replace: '',
     },
   }),
@@ -151,8 +156,9 @@ export const MEMBERS: readonly Bug[] = [
       'joins-by-an-old-request': {
         what: 'H53: A node is added whenever its join request arrives, even if it was removed since it asked',
         file: 'packages/raft/src/engine/membership/reconfiguration.ts',
-        find: '  const late = asOf === undefined ? null : lateFor(core, changes, asOf);',
-        replace: '  const late = asOf === undefined || asOf >= 0 ? null : lateFor(core, changes, asOf);',
+        find: '  const late = asOf === undefined ? null : refuseStaleJoin(core, changes, asOf);',
+        replace:
+          '  const late = asOf === undefined || asOf >= 0 ? null : refuseStaleJoin(core, changes, asOf);',
       },
     },
   ),
@@ -163,7 +169,7 @@ export const MEMBERS: readonly Bug[] = [
       'removed-before-it-knew': {
         what: 'H53: A node that was removed while it caught up asks to be added again',
         file: 'packages/raft/src/engine/membership/join-request.ts',
-        find: '  if (log.everNamed(key, at)) {',
+        find: '  if (log.wasEverMember(key, at)) {',
         replace: '  if (asOf < 0) {',
       },
     },

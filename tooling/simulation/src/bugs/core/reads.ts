@@ -26,8 +26,8 @@ export const READS: readonly Bug[] = [
       what: 'H20: A read that was not confirmed in time counts as pending forever',
       seed: 4,
       file: 'packages/raft/src/calls/reads.ts',
-      find: '      this.#open.delete(read);\n',
-      replace: '      if (read.confirmed) this.#open.delete(read);\n',
+      find: '      this.#pending.delete(read);\n',
+      replace: '      if (read.confirmed) this.#pending.delete(read);\n',
     },
   }),
   ...foundBy(simulate, /^an answer is no older than its reported age:/, {
@@ -35,33 +35,42 @@ export const READS: readonly Bug[] = [
       what: 'H9: A read is answered before its read index is applied',
       seed: 4,
       file: 'packages/raft/src/calls/reads.ts',
-      find: '    if (index <= this.#context.applied().index) this.#confirm(reads);\n    else this.#ahead.push({ index, reads });',
-      replace: '    if (index >= 0) this.#confirm(reads);\n    else this.#ahead.push({ index, reads });',
+      find: '    if (index <= this.#context.applied().index) this.#confirm(reads);\n    else this.#awaitingApply.push({ index, reads });',
+      replace:
+        '    if (index >= 0) this.#confirm(reads);\n    else this.#awaitingApply.push({ index, reads });',
     },
     'age-from-the-answer': {
       what: 'H34: A follower counts the age of its state from the reply, not from its request',
       seed: 3,
       file: 'packages/raft/src/engine/reads/reads.ts',
-      find: '  noteFresh(core, asked, message.index);\n',
-      replace: '  noteFresh(core, core.now, message.index);\n',
+      find: '  recordStalenessBound(core, asked, message.index);\n',
+      replace: '  recordStalenessBound(core, core.now, message.index);\n',
     },
   }),
-  ...foundBy('packages/raft/test/engine/reads/reads.test.ts', /are not answered by a leader that is cut off/, {
-    'read-unconfirmed': {
-      what: 'H9: A leader answers strong reads without asking whether it still leads',
-      file: 'packages/raft/src/engine/reads/reads.ts',
-      find: '  if (!hasQuorum(core.log.configuration, answered)) return;\n',
-      replace: '  if (!hasQuorum(core.log.configuration, () => answered(self))) return;\n',
+  ...foundBy(
+    'packages/raft/test/engine/reads/reads.test.ts',
+    /are not answered by a leader that is cut off/,
+    {
+      'read-unconfirmed': {
+        what: 'H9: A leader answers strong reads without asking whether it still leads',
+        file: 'packages/raft/src/engine/reads/reads.ts',
+        find: '  if (!hasQuorum(core.log.configuration, answered)) return;\n',
+        replace: '  if (!hasQuorum(core.log.configuration, () => answered(self))) return;\n',
+      },
     },
-  }),
-  ...foundBy('packages/raft/test/engine/reads/reads.test.ts', /are not confirmed by an answer to an older round/, {
-    'read-by-an-old-round': {
-      what: 'H9: Rounds of heartbeats that began up to a second before the read confirm it',
-      file: 'packages/raft/src/engine/reads/reads.ts',
-      find: '    round: core.round + 1,',
-      replace: '    round: core.round - 8,',
+  ),
+  ...foundBy(
+    'packages/raft/test/engine/reads/reads.test.ts',
+    /are not confirmed by an answer to an older round/,
+    {
+      'read-by-an-old-round': {
+        what: 'H9: Rounds of heartbeats that began up to a second before the read confirm it',
+        file: 'packages/raft/src/engine/reads/reads.ts',
+        find: '    round: core.round + 1,',
+        replace: '    round: core.round - 8,',
+      },
     },
-  }),
+  ),
   ...foundBy(
     'packages/raft/test/engine/reads/reads.test.ts',
     /wait until an entry of the leader’s own term is committed/,
@@ -87,14 +96,18 @@ export const READS: readonly Bug[] = [
       },
     },
   ),
-  ...foundBy('packages/raft/test/engine/reads/reads.test.ts', /succeed at a retry if every reply takes longer/, {
-    'slow-replies-starve-reads': {
-      what: 'A follower gives up on each read before the reply of a slow leader arrives',
-      file: 'packages/raft/src/engine/reads/reads.ts',
-      find: 'reads.isSlow ? SLOW_REPLY_TIMEOUTS : 1',
-      replace: 'reads.isSlow ? SLOW_REPLY_TIMEOUTS ** 0 : 1',
+  ...foundBy(
+    'packages/raft/test/engine/reads/reads.test.ts',
+    /succeed at a retry if every reply takes longer/,
+    {
+      'slow-replies-starve-reads': {
+        what: 'A follower gives up on each read before the reply of a slow leader arrives',
+        file: 'packages/raft/src/engine/reads/reads.ts',
+        find: 'reads.isSlow ? SLOW_REPLY_TIMEOUTS : 1',
+        replace: 'reads.isSlow ? SLOW_REPLY_TIMEOUTS ** 0 : 1',
+      },
     },
-  }),
+  ),
   ...foundBy(
     'packages/raft/test/engine/time/group-time.test.ts',
     /is correct with one wrong clock, that of the leader/,
@@ -123,8 +136,8 @@ export const READS: readonly Bug[] = [
     'age-from-the-heartbeat': {
       what: 'H34: A follower counts from the receipt of a round, which began earlier',
       file: 'packages/raft/src/engine/reads/freshness.ts',
-      find: '    noteFresh(core, known.at, message.leaderCommit);\n',
-      replace: '    noteFresh(core, core.now, message.leaderCommit);\n',
+      find: '    recordStalenessBound(core, known.at, message.leaderCommit);\n',
+      replace: '    recordStalenessBound(core, core.now, message.leaderCommit);\n',
     },
   }),
   ...foundBy(
@@ -134,8 +147,8 @@ export const READS: readonly Bug[] = [
       'age-as-of-the-last-round': {
         what: 'H34: A leader counts from the replies to a round, not from its start',
         file: 'packages/raft/src/engine/reads/freshness.ts',
-        find: '    noteFresh(core, next.at, next.index);\n',
-        replace: '    noteFresh(core, core.now, next.index);\n',
+        find: '    recordStalenessBound(core, next.at, next.index);\n',
+        replace: '    recordStalenessBound(core, core.now, next.index);\n',
       },
     },
   ),

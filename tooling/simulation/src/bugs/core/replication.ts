@@ -43,9 +43,9 @@ export const REPLICATION: readonly Bug[] = [
       what: 'Raft §5.3: Memory that still holds entries of the window is reused',
       seed: 4,
       file: 'packages/raft/src/engine/log/frame-queue.ts',
-      find: '    this.#slabsFrom += emptied * this.#slabBytes;\n',
+      find: '    this.#firstSlabOffset += emptied * this.#slabBytes;\n',
       replace:
-        '    this.#slabsFrom += emptied * this.#slabBytes;\n    this.#spare.push(...this.#slabs.slice(0, 1));\n',
+        '    this.#firstSlabOffset += emptied * this.#slabBytes;\n    this.#spareSlabs.push(...this.#slabs.slice(0, 1));\n',
     },
   }),
   ...foundBy(
@@ -55,12 +55,12 @@ export const REPLICATION: readonly Bug[] = [
       'proposes-whatever-comes': {
         what: 'H52: A leader accepts commands however far its log is ahead of the commit index',
         file: 'packages/raft/src/calls/proposals.ts',
-        find: '    const { room } = this.#backlog;\n',
-        replace: '    const room = { entries: MAX_BATCH_ENTRIES, bytes: MAX_BATCH_BYTES };\n',
+        find: '    const { capacity } = this.#backlog;\n',
+        replace: '    const capacity = { entries: MAX_BATCH_ENTRIES, bytes: MAX_BATCH_BYTES };\n',
         also: [
           {
             file: 'packages/raft/src/calls/proposals.ts',
-            find: '      (this.#foreign.length > 0 && !hasRoom(this.#backlog.room));',
+            find: '      (this.#forwarded.length > 0 && !hasCapacity(this.#backlog.capacity));',
             replace: '      limits.maxPendingBytes < 0;',
           },
         ],
@@ -75,7 +75,8 @@ export const REPLICATION: readonly Bug[] = [
         what: "H1: A follower applies entries up to the commit index that may be a deposed leader's",
         file: 'packages/raft/src/engine/replication/commit.ts',
         find: '  const index = Math.min(core.matchedCommit, core.verified, core.disk.durable) as Index;',
-        replace: '  const index = Math.min(core.announced, core.log.last.index, core.disk.durable) as Index;',
+        replace:
+          '  const index = Math.min(core.leaderCommit, core.log.last.index, core.disk.durable) as Index;',
       },
     },
   ),
@@ -110,7 +111,7 @@ export const REPLICATION: readonly Bug[] = [
       'stale-completion': {
         what: 'H38: A late completion vouches for entries that overwrote its own',
         file: 'packages/raft/src/engine/persistence.ts',
-        find: '  for (const write of core.disk.pending) if (write.vouches > kept) write.vouches = kept;\n',
+        find: '  for (const write of core.disk.pending)\n    if (write.provesDurableThrough > kept) write.provesDurableThrough = kept;\n',
         replace: '',
       },
     },

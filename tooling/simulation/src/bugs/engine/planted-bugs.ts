@@ -42,7 +42,7 @@ export const BUGS: readonly Bug[] = [
     'outbox-does-not-wait': {
       what: 'H5: A message is sent before its term and vote are on disk',
       file: PERSISTENCE,
-      find: 'letter.needs > disk.durableSeq',
+      find: 'queued.needs > disk.durableSeq',
       replace: 'false',
     },
     'unwritten-entries-acknowledged': {
@@ -56,7 +56,7 @@ export const BUGS: readonly Bug[] = [
       what: 'H38, H45: A completion vouches for entries that were truncated in the meantime',
       seed: 79,
       file: PERSISTENCE,
-      find: 'Math.min(write.last, write.vouches)',
+      find: 'Math.min(write.last, write.provesDurableThrough)',
       replace: 'write.last',
       symptom: /takes \d+ for durable|on its disk|holds another entry/,
     },
@@ -118,9 +118,9 @@ export const BUGS: readonly Bug[] = [
       what: 'H1: A session treats its whole log as committed',
       seed: 4,
       file: `${ENGINE}/sync-session/session.ts`,
-      find: '  const session = core.session as Session;\n  const { entries } = message;\n',
+      find: '  const session = core.session as SyncSessionState;\n  const { entries } = message;\n',
       replace:
-        '  const session = core.session as Session;\n  session.end = core.log.last;\n  const { entries } = message;\n',
+        '  const session = core.session as SyncSessionState;\n  session.end = core.log.last;\n  const { entries } = message;\n',
       symptom: /holds another entry|was committed of term|what precedes|cuts what|contradicts|for committed/,
     },
     'ended-session-writes': {
@@ -178,10 +178,9 @@ export const BUGS: readonly Bug[] = [
       what: 'A follower counts freshness from its last reply to a round, not from its first',
       seed: 35,
       file: FRESHNESS,
-      find: 'keep(answered, { round: message.round, at: core.now });\n',
-      replace: `keep(answered, { round: message.round, at: core.now });
-  freshness.answered = answered.map((each) => (each.round === message.round ? { ...each, at: core.now } : each));
-`,
+      find: 'appendBounded(answered, { round: message.round, at: core.now });\n',
+      replace:
+        'appendBounded(answered, { round: message.round, at: core.now });\n  freshness.answered = answered.map((each) => (each.round === message.round ? { ...each, at: core.now } : each));\n',
     },
     'campaign-forgets-replies': {
       what: 'A follower forgets its replies when it loses contact with its leader',
@@ -252,12 +251,16 @@ export const BUGS: readonly Bug[] = [
       replace: 'Number.NEGATIVE_INFINITY',
     },
   }),
-  ...foundBy('packages/raft/test/engine/elections/doubt.test.ts', /recovers them from the most complete learner/, {
-    'no-learner-stands-in': {
-      what: 'H42: No learner leads in place of a sole voter that has lost entries',
-      file: `${ENGINE}/elections/doubt.ts`,
-      find: 'rejectedPreVoteAt > leaderContactAt',
-      replace: 'false',
+  ...foundBy(
+    'packages/raft/test/engine/elections/doubt.test.ts',
+    /recovers them from the most complete learner/,
+    {
+      'no-learner-stands-in': {
+        what: 'H42: No learner leads in place of a sole voter that has lost entries',
+        file: `${ENGINE}/elections/doubt.ts`,
+        find: 'rejectedPreVoteAt > leaderContactAt',
+        replace: 'false',
+      },
     },
-  }),
+  ),
 ].map((bug) => ({ maxSeeds: 150, ...bug }));
