@@ -6,8 +6,8 @@ import { changesOf, shuffled } from '../src/drawn/drawn-change.ts';
 import { editsOf } from '../src/drawn/edits.ts';
 import { judge } from '../src/drawn/harmless.ts';
 import { TestRunner } from '../src/drawn/test-runner.ts';
-import { branchAt, branchesOf } from '../src/reach/branches.ts';
-import { marked, takeMarks } from '../src/reach/marks.ts';
+import { branchAt, branchesOf } from '../src/drawn/branches.ts';
+import { marked, takeMarks } from '../src/drawn/marks.ts';
 
 /** Returns the mutated source for each edit, with the kind of mutation. */
 function mistakes(source: string): readonly string[] {

@@ -4,13 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { type Branch, branchesOf } from '../src/reach/branches.ts';
+import { type Branch, branchesOf } from '../src/drawn/branches.ts';
 import { enteredOf, hasFallen } from '../src/reach/kept.ts';
-import { marked, takeMarks } from '../src/reach/marks.ts';
+import { marked, takeMarks } from '../src/drawn/marks.ts';
 import { Reach } from '../src/reach/reach.ts';
 import { reasonsOf } from '../src/reach/reasons.ts';
 import { reportOf } from '../src/reach/report.ts';
-import type { Source } from '../src/reach/sources.ts';
+import type { Source } from '../src/drawn/instrumented-sources.ts';
 
 /** Loads a TypeScript source that is instrumented to record the branches it enters. */
 function load<T>(text: string): { readonly source: Source; readonly module: T } {

@@ -1,8 +1,8 @@
 /** The worker thread of `sim --jobs`. It runs the plans it receives, one at a time. */
 import '../limits/load.ts';
 import { parentPort, workerData } from 'node:worker_threads';
-import { takeMarks } from '../reach/marks.ts';
-import { loadMarked, measuredSources } from '../reach/sources.ts';
+import { takeMarks } from '../drawn/marks.ts';
+import { loadMarked, measuredSources } from '../drawn/instrumented-sources.ts';
 import type { Plan } from '../run/plan.ts';
 
 const { isMarked } = workerData as { readonly isMarked: boolean };

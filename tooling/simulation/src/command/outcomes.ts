@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
-import { type Marks, takeMarks } from '../reach/marks.ts';
+import { type Marks, takeMarks } from '../drawn/marks.ts';
 import type { Plan } from '../run/plan.ts';
 import { type Outcome, runPlan } from '../run/run-plan.ts';
 

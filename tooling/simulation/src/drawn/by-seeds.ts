@@ -1,5 +1,5 @@
 import { readSource } from '../files.ts';
-import { branchAt, branchesOf } from '../reach/branches.ts';
+import { branchAt, branchesOf } from './branches.ts';
 import { Cache, hashOf } from './cache.ts';
 import type { DrawnChange } from './drawn-change.ts';
 import { runSeeds, type SeedAnswer } from './seed-runner.ts';

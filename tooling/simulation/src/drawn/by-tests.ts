@@ -2,8 +2,8 @@ import { existsSync, readFileSync, rmSync } from 'node:fs';
 import type { Change, Planted } from '../bugs/bug.ts';
 import { mutated } from '../bugs/plant.ts';
 import { readSource } from '../files.ts';
-import { branchAt, branchesOf, type Span } from '../reach/branches.ts';
-import type { Marks } from '../reach/marks.ts';
+import { branchAt, branchesOf, type Span } from './branches.ts';
+import type { Marks } from './marks.ts';
 import { Cache, hashOf, scratch } from './cache.ts';
 import { type TestFailure, type TestFile, type TestRequest, TestRunner } from './test-runner.ts';
 

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Change } from '../bugs/bug.ts';
-import type { Marks } from '../reach/marks.ts';
+import type { Marks } from './marks.ts';
 
 /** A seed that runs this long is in an endless loop, even on a busy machine. */
 const STUCK_MS = 900_000;

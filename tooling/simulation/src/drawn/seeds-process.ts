@@ -5,8 +5,8 @@
 import { json } from 'node:stream/consumers';
 import '../limits/load.ts';
 import { plant } from '../bugs/plant.ts';
-import { takeMarks } from '../reach/marks.ts';
-import { loadMarked, measuredSources } from '../reach/sources.ts';
+import { takeMarks } from './marks.ts';
+import { loadMarked, measuredSources } from './instrumented-sources.ts';
 import type { SeedAnswer, SeedJob } from './seed-runner.ts';
 
 const { change, seeds } = (await json(process.stdin)) as SeedJob;

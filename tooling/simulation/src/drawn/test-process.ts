@@ -7,8 +7,8 @@ import { stripTypeScriptTypes } from 'node:module';
 import { join, relative } from 'node:path';
 import { createVitest, type TestModule, type TestSpecification } from 'vitest/node';
 import { ROOT, readSource } from '../files.ts';
-import { branchesOf } from '../reach/branches.ts';
-import { marked } from '../reach/marks.ts';
+import { branchesOf } from './branches.ts';
+import { marked } from './marks.ts';
 import type { TestAnswer, TestFailure, TestFile, TestRequest } from './test-runner.ts';
 
 const [folder = '.', entered] = process.argv.slice(2);

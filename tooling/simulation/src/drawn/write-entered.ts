@@ -1,6 +1,6 @@
 /** A Vitest setup file used by `test-process.ts`. After each test file, it writes that file's coverage. */
 import { writeFileSync } from 'node:fs';
-import { takeMarks } from '../reach/marks.ts';
+import { takeMarks } from './marks.ts';
 
 const { afterAll } = globalThis as unknown as { afterAll(then: () => void): void };
 

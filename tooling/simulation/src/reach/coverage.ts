@@ -1,11 +1,11 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { enteredOf, hasFallen, type Kept, percentOf } from './kept.ts';
-import type { Marks } from './marks.ts';
+import type { Marks } from '../drawn/marks.ts';
 import { Reach } from './reach.ts';
 import { reasonsOf } from './reasons.ts';
 import { type Missed, reportOf, type Share, totalOf } from './report.ts';
-import { loadMarked, measuredSources } from './sources.ts';
+import { loadMarked, measuredSources } from '../drawn/instrumented-sources.ts';
 
 const FOLDER = join(import.meta.dirname, '../../reach');
 const REASONS = join(FOLDER, 'reasons.txt');

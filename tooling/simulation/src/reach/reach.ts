@@ -1,5 +1,5 @@
-import type { Marks } from './marks.ts';
-import type { Source } from './sources.ts';
+import type { Marks } from '../drawn/marks.ts';
+import type { Source } from '../drawn/instrumented-sources.ts';
 
 /** Accumulates the product branches that seeds have covered. */
 export class Reach {

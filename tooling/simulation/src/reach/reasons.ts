@@ -1,4 +1,4 @@
-import type { Branch } from './branches.ts';
+import type { Branch } from '../drawn/branches.ts';
 
 /** The reason why seeds do not cover a branch. */
 export interface Reason {

@@ -1,7 +1,7 @@
-import type { Branch } from './branches.ts';
+import type { Branch } from '../drawn/branches.ts';
 import type { Reach } from './reach.ts';
 import { isOf, type Reason } from './reasons.ts';
-import type { Source } from './sources.ts';
+import type { Source } from '../drawn/instrumented-sources.ts';
 
 /** The branch counts of a folder. */
 export interface Share {
