@@ -8,7 +8,9 @@ if (args.includes('--product')) {
   const { simulateProduct } = await import('./product/command.ts');
   process.exitCode = await simulateProduct(args, (line) => console.log(line));
 } else {
-  await import('./core-main.ts');
+  await import('./limits/load.ts');
+  const { sim } = await import('./command/sim.ts');
+  process.exitCode = await sim(args, (line) => console.log(line));
   // The core's simulation has changed the product's limits in this process, so the second simulation needs a process of its own.
   if (process.exitCode === 0 && !isCoreOnly) {
     const command = [...process.execArgv, import.meta.filename, '--product', ...args];

@@ -19,8 +19,6 @@ describe('sim', () => {
     [['--hours', '0'], '--hours must be a number above 0'],
     [['--trace'], '--trace needs --seed or --plan'],
     [['--seed', '1', '--seeds', '2'], 'exclude each other'],
-    [['--keep'], '--keep needs --coverage'],
-    [['--paged', '--coverage', '--keep'], '--keep excludes paged seeds'],
     [['--sedes', '3'], 'sedes'],
   ])('refuses %j', async (args, why) => {
     const { code, text } = await run(...args);
@@ -54,7 +52,7 @@ describe('sim', () => {
     const plans = [1, 2].map((seed) => draw(seed, { lengthMs: 1 }));
     const digests = async (jobs: number): Promise<readonly string[]> => {
       const found: string[] = [];
-      for await (const { outcome } of outcomesOf(plans, jobs)) found.push(outcome.digest);
+      for await (const outcome of outcomesOf(plans, jobs)) found.push(outcome.digest);
       return found;
     };
     expect(await digests(2)).toEqual(await digests(1));

@@ -1,13 +1,14 @@
 import { stripTypeScriptTypes } from 'node:module';
+import { runInThisContext } from 'node:vm';
 import { THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { drawn } from '../src/command/drawn.ts';
+import { branchAt, branchesOf } from '../src/drawn/branches.ts';
 import { changesOf, shuffled } from '../src/drawn/drawn-change.ts';
 import { editsOf } from '../src/drawn/edits.ts';
 import { judge } from '../src/drawn/harmless.ts';
-import { TestRunner } from '../src/drawn/test-runner.ts';
-import { branchAt, branchesOf } from '../src/drawn/branches.ts';
 import { marked, takeMarks } from '../src/drawn/marks.ts';
+import { TestRunner } from '../src/drawn/test-runner.ts';
 
 /** Returns the mutated source for each edit, with the kind of mutation. */
 function mistakes(source: string): readonly string[] {
@@ -108,6 +109,27 @@ describe('mutation sites', () => {
       4, 1, 2, 3, 2, 1,
     ]);
     expect(takeMarks()).toEqual({});
+  });
+
+  it.each([
+    'const other = () => skipped;',
+    'if (value > 1) value++; else skipped;',
+    'if (value < 0) return; else if (value > 1) { return } skipped;',
+    'value > 1 || skipped;',
+    'value ?? skipped;',
+    'for (const each of []) skipped;',
+    'while (value < 0) skipped;',
+    'for (const each of [value]) { if (each > 1) continue; skipped; }',
+    'switch (value) { case 1: case 2: break; default: skipped }',
+    'try { value++; } catch { skipped; }',
+  ])('are not counted if skipped in %s', (body) => {
+    const text = `((value) => { 'é'; ${body} })(2);`;
+    const branches = branchesOf('skips.ts', text);
+    runInThisContext(`(() => { ${marked('skips.ts', text, branches)} })()`);
+    const start = text.indexOf('skipped');
+    const entered = Object.keys(takeMarks()['skips.ts'] ?? {}).map(Number);
+    expect(entered).toContain(0);
+    expect(entered).not.toContain(branchAt(branches, { start, end: start + 1 }) ?? 0);
   });
 
   it('exclude code that runs when a file is loaded', () => {

@@ -1,15 +1,11 @@
 /** The worker thread of `sim --jobs`. It runs the plans it receives, one at a time. */
 import '../limits/load.ts';
-import { parentPort, workerData } from 'node:worker_threads';
-import { takeMarks } from '../drawn/marks.ts';
-import { loadMarked, measuredSources } from '../drawn/instrumented-sources.ts';
+import { parentPort } from 'node:worker_threads';
 import type { Plan } from '../run/plan.ts';
 
-const { isMarked } = workerData as { readonly isMarked: boolean };
-if (isMarked) loadMarked(measuredSources());
+// A static import would load the packages before their limits are adjustable.
 const { runPlan } = await import('../run/run-plan.ts');
 
 parentPort?.on('message', async (plan: Plan) => {
-  const outcome = await runPlan(plan);
-  parentPort?.postMessage({ outcome, marks: takeMarks() });
+  parentPort?.postMessage(await runPlan(plan));
 });

@@ -1,6 +1,5 @@
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
-import { type Marks, takeMarks } from '../drawn/marks.ts';
 import type { Plan } from '../run/plan.ts';
 import { type Outcome, runPlan } from '../run/run-plan.ts';
 
@@ -10,35 +9,21 @@ import { type Outcome, runPlan } from '../run/run-plan.ts';
  */
 const MAX_SEEDS_AHEAD = 8;
 
-/** The outcome of a plan and the branches it covered. */
-export interface Ran {
-  readonly outcome: Outcome;
-  readonly marks: Marks;
-}
-
-/**
- * Yields the outcomes in plan order, however many plans run concurrently.
- *
- * @param isMarked whether the sources are instrumented for coverage. Default false.
- */
-export async function* outcomesOf(
-  plans: Iterable<Plan>,
-  jobs: number,
-  isMarked = false,
-): AsyncGenerator<Ran> {
+/** Yields the outcomes in plan order, however many plans run concurrently. */
+export async function* outcomesOf(plans: Iterable<Plan>, jobs: number): AsyncGenerator<Outcome> {
   if (jobs === 1) {
-    for (const plan of plans) yield { outcome: await runPlan(plan), marks: takeMarks() };
+    for (const plan of plans) yield await runPlan(plan);
     return;
   }
-  const threads = new Threads(jobs, isMarked);
-  const ahead: Promise<Ran>[] = [];
+  const threads = new Threads(jobs);
+  const ahead: Promise<Outcome>[] = [];
   try {
     for (const plan of plans) {
       ahead.push(threads.run(plan));
       if (ahead.length < MAX_SEEDS_AHEAD * jobs) continue;
-      yield (await ahead.shift()) as Ran;
+      yield (await ahead.shift()) as Outcome;
     }
-    for (const ran of ahead) yield await ran;
+    for (const outcome of ahead) yield await outcome;
   } finally {
     await threads.end();
   }
@@ -49,20 +34,20 @@ class Threads {
   readonly #idle: Worker[];
   readonly #waiting: ((thread: Worker) => void)[] = [];
 
-  constructor(count: number, isMarked: boolean) {
+  constructor(count: number) {
     const job = new URL('./job.ts', import.meta.url);
-    this.#all = Array.from({ length: count }, () => new Worker(job, { workerData: { isMarked } }));
+    this.#all = Array.from({ length: count }, () => new Worker(job));
     this.#idle = [...this.#all];
   }
 
-  async run(plan: Plan): Promise<Ran> {
+  async run(plan: Plan): Promise<Outcome> {
     const thread = this.#idle.pop() ?? (await new Promise<Worker>((free) => this.#waiting.push(free)));
     thread.postMessage(plan);
-    const [ran] = await once(thread, 'message');
+    const [outcome] = await once(thread, 'message');
     const next = this.#waiting.shift();
     if (next === undefined) this.#idle.push(thread);
     else next(thread);
-    return ran as Ran;
+    return outcome as Outcome;
   }
 
   async end(): Promise<void> {

@@ -1,6 +1,5 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import type { Coverage } from '../reach/coverage.ts';
 import { failureLines, timelineOf } from '../run/failure.ts';
 import { drawPaged, isPagedSeed, pagedSeed } from '../run/paged-plan.ts';
 import { draw, type Plan } from '../run/plan.ts';
@@ -27,26 +26,14 @@ Without flags other than --seeds, --first and --hours, the simulation of the who
   --plan FILE    run a plan that a failure has printed
   --trace        with --seed or --plan: print the events of the run
   --no-shrink    do not shrink a failing plan
-  --coverage     list the branches of the product that no seed has covered
-  --keep         with --coverage: save this coverage as the baseline, which only unpaged seeds have
 
-Exits with 0 if no invariant was violated, with 1 after a violation or a drop in coverage, and with 2 if a flag is invalid.
+Exits with 0 if no invariant was violated, with 1 after a violation, and with 2 if a flag is invalid.
 `;
 
 type Flags = ReturnType<typeof parseFlags>;
 
-/**
- * Runs the `sim` command, and returns its exit code.
- *
- * @param coverage must have started before this module was loaded; null if coverage is not needed.
- */
-export function sim(
-  args: readonly string[],
-  print: Print,
-  coverage: Coverage | null = null,
-): Promise<number> {
-  return commandOf(USAGE, parseFlags, (flags) => run(flags, print, coverage))(args, print);
-}
+/** Runs the `sim` command, and returns its exit code. */
+export const sim = commandOf(USAGE, parseFlags, run);
 
 /** @throws RangeError that names the invalid flag and the expected value. */
 export function parseFlags(args: readonly string[]) {
@@ -58,26 +45,20 @@ export function parseFlags(args: readonly string[]) {
     jobs: TEXT,
     plan: TEXT,
     'no-shrink': SWITCH,
-    coverage: SWITCH,
-    keep: SWITCH,
   });
   const { seed, plan } = values;
   if (values.trace && seed === undefined && plan === undefined)
     throw new RangeError('--trace needs --seed or --plan: it prints one run');
-  if (values.keep && !values.coverage) throw new RangeError('--keep needs --coverage');
-  if (values.keep && (values.paged || isPagedSeed(seed ?? '')))
-    throw new RangeError('--keep excludes paged seeds: the baseline is that of the unpaged ones');
   if (plan !== undefined && (seed ?? values.hours ?? values.seeds) !== undefined)
     throw new RangeError('--seed, --plan, --hours and --seeds exclude each other');
   return { ...values, seeds: seedsOf(values, ENOUGH_SEEDS), jobs: whole('--jobs', values.jobs ?? 1) };
 }
 
-async function run(flags: Flags, print: Print, coverage: Coverage | null): Promise<number> {
+async function run(flags: Flags, print: Print): Promise<number> {
   const totals = new Totals();
   const began = process.cpuUsage();
-  for await (const { outcome, marks } of outcomesOf(plansOf(flags), flags.jobs, coverage !== null)) {
+  for await (const outcome of outcomesOf(plansOf(flags), flags.jobs)) {
     totals.add(outcome);
-    coverage?.ran(outcome.plan.settings.seed, marks);
     if (flags.trace) {
       for (const line of timelineOf(outcome, Number.POSITIVE_INFINITY)) print(line);
       print(`digest ${outcome.digest}`);
@@ -90,9 +71,6 @@ async function run(flags: Flags, print: Print, coverage: Coverage | null): Promi
   }
   const { user, system } = process.cpuUsage(began);
   for (const line of totals.lines((user + system) / 1000)) print(line);
-  const { first = 1, coverage: lists = false, keep: keeps = false } = flags;
-  const isPaged = flags.paged === true || isPagedSeed(flags.seed ?? '');
-  if (coverage?.tell(print, { first: Number(first), lists, keeps, isPaged })) return 1;
   if (!flags.paged && totals.seeds >= ENOUGH_SEEDS && totals.missing.length > 0) {
     print(`never happened: ${totals.missing.join(', ')}`);
     return 1;

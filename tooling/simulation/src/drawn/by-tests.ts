@@ -3,8 +3,8 @@ import type { Change, Planted } from '../bugs/bug.ts';
 import { mutated } from '../bugs/plant.ts';
 import { readSource } from '../files.ts';
 import { branchAt, branchesOf, type Span } from './branches.ts';
-import type { Marks } from './marks.ts';
 import { Cache, hashOf, scratch } from './cache.ts';
+import type { Marks } from './marks.ts';
 import { type TestFailure, type TestFile, type TestRequest, TestRunner } from './test-runner.ts';
 
 /** The record of an unmutated run of a test file. */
@@ -108,7 +108,9 @@ class Tests {
     this.#folder = folder;
     this.#paths = paths;
     this.#runner = new TestRunner(folder);
-    this.#cache = new Cache(`branches-${folder.replaceAll('/', '-')}`);
+    // The records name branches by their index, so they depend on the code that lists the branches.
+    const numbering = hashOf('tooling/simulation/src/drawn/branches.ts');
+    this.#cache = new Cache(`branches-${numbering}-${folder.replaceAll('/', '-')}`);
   }
 
   async find(change: Planted, timeLimits: TimeLimits): Promise<CaughtByTest | null> {

@@ -5,12 +5,12 @@
 import { json } from 'node:stream/consumers';
 import '../limits/load.ts';
 import { plant } from '../bugs/plant.ts';
+import { instrumentSources } from './instrumented-sources.ts';
 import { takeMarks } from './marks.ts';
-import { loadMarked, measuredSources } from './instrumented-sources.ts';
 import type { SeedAnswer, SeedJob } from './seed-runner.ts';
 
 const { change, seeds } = (await json(process.stdin)) as SeedJob;
-if (change === null) loadMarked(measuredSources());
+if (change === null) instrumentSources();
 else plant({ id: 'drawn', ...change });
 const { draw } = await import('../run/plan.ts');
 const { runPlan } = await import('../run/run-plan.ts');
