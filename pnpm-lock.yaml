@@ -716,9 +716,6 @@ importers:
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
-      sorted-btree:
-        specifier: 'catalog:'
-        version: 2.1.0
       typescript:
         specifier: 'catalog:'
         version: 7.0.2
@@ -1430,18 +1427,12 @@ importers:
 
   tooling/benchmarks:
     devDependencies:
-      '@smalti/auto-sync':
-        specifier: workspace:^
-        version: link:../../packages/auto-sync
       '@smalti/config':
         specifier: workspace:^
         version: link:../config
       '@smalti/core':
         specifier: workspace:^
         version: link:../../packages/core
-      '@smalti/integration-tests':
-        specifier: workspace:^
-        version: link:../integration-tests
       '@smalti/log-replay':
         specifier: workspace:^
         version: link:../../packages/log-replay
@@ -1454,21 +1445,9 @@ importers:
       '@smalti/raft':
         specifier: workspace:^
         version: link:../../packages/raft
-      '@smalti/snapshot-sync':
-        specifier: workspace:^
-        version: link:../../packages/snapshot-sync
-      '@smalti/storage-chunks':
-        specifier: workspace:^
-        version: link:../../packages/storage-chunks
-      '@smalti/storage-memory':
-        specifier: workspace:^
-        version: link:../../packages/storage-memory
       '@smalti/storage-wal':
         specifier: workspace:^
         version: link:../../packages/storage-wal
-      '@smalti/transport-memory':
-        specifier: workspace:^
-        version: link:../../packages/transport-memory
       '@smalti/transport-ws':
         specifier: workspace:^
         version: link:../../packages/transport-ws
@@ -1487,9 +1466,6 @@ importers:
       protobufjs:
         specifier: 'catalog:'
         version: 8.8.1
-      rolldown:
-        specifier: 'catalog:'
-        version: 1.2.19
       smalti:
         specifier: workspace:^
         version: link:../../packages/smalti

@@ -4,12 +4,6 @@ export function quantile(values: readonly number[], share: number): number {
   return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? Number.NaN;
 }
 
-/** Formats a distribution of milliseconds for display. */
-export function showDistribution(values: readonly number[]): string {
-  const [p50, p99, max] = [quantile(values, 0.5), quantile(values, 0.99), Math.max(...values)];
-  return `p50 ${p50.toFixed(0)} p99 ${p99.toFixed(0)} max ${max.toFixed(0)} ms`;
-}
-
 /** The ratio between adjacent histogram buckets, and so the maximum overestimate of a reported latency. */
 const STEP = 1.02;
 /** The bound of the first bucket, in milliseconds. */

@@ -4,7 +4,7 @@ import { afterEach, expect, test } from 'vitest';
 import type { Client } from '../src/load/client.ts';
 import { EtcdClient } from '../src/load/etcd-client.ts';
 import type { LoadTask } from '../src/load/load-task.ts';
-import { dialogue, RespClient } from '../src/load/resp-client.ts';
+import { dialogue, RespLoadClient } from '../src/load/resp-load-client.ts';
 
 const ends: (() => void)[] = [];
 afterEach(() => {
@@ -33,7 +33,7 @@ function task(port: number, more: Partial<LoadTask> = {}): LoadTask {
 }
 
 /** Sends the prepared requests once. Resolves when all are answered. */
-async function ask(open: typeof RespClient.open | typeof EtcdClient.open, what: LoadTask): Promise<void> {
+async function ask(open: typeof RespLoadClient.open | typeof EtcdClient.open, what: LoadTask): Promise<void> {
   await new Promise<void>((resolve, reject) => {
     void open(what, reject).then((client: Client) => {
       ends.push(() => client.close());
@@ -58,7 +58,7 @@ async function redis(received: string[], ...pieces: readonly string[]): Promise<
 
 test('each command of a pipeline has its own key, and the pipeline completes when all are answered', async () => {
   const received: string[] = [];
-  await ask(RespClient.open, task(await redis(received, '+OK\r', '\n+OK\r\n')));
+  await ask(RespLoadClient.open, task(await redis(received, '+OK\r', '\n+OK\r\n')));
   const [, first, second] = received.join('').split('*3\r\n$3\r\nSET\r\n$16\r\n');
   expect(first).toMatch(/^key-000000000041\r\n\$48\r\n00000041[^\r]{40}\r\n$/);
   expect(second).toMatch(/^key-000000000042\r\n\$48\r\n00000042[^\r]{40}\r\n$/);
@@ -67,16 +67,16 @@ test('each command of a pipeline has its own key, and the pipeline completes whe
 test.each(['-ERR it is full\r\n', '+OK\r\n-ERR it is full\r\n'])(
   '%j does not count as a success',
   async (reply) => {
-    await expect(ask(RespClient.open, task(await redis([], reply)))).rejects.toThrow('-ERR it is full');
+    await expect(ask(RespLoadClient.open, task(await redis([], reply)))).rejects.toThrow('-ERR it is full');
   },
 );
 
 test('a missing key does not count as a success', async () => {
   const reading = { operation: 'get', bytes: 64 } as const;
   const { reply } = dialogue(reading);
-  await ask(RespClient.open, task(await redis([], reply.toString(), reply.toString()), reading));
+  await ask(RespLoadClient.open, task(await redis([], reply.toString(), reply.toString()), reading));
   const port = await redis([], `${reply}$-1\r\n`);
-  await expect(ask(RespClient.open, task(port, reading))).rejects.toThrow('it was answered');
+  await expect(ask(RespLoadClient.open, task(port, reading))).rejects.toThrow('it was answered');
 });
 
 /** Starts an HTTP/2 server that decodes requests independently of the client's own encoding code. */

@@ -9,14 +9,10 @@ import {
   restartRow,
 } from './catch-up.ts';
 import { checkpointManyRow, checkpointRow } from './checkpoint.ts';
-import { clientCostRow, clientRow } from './clients.ts';
-import { collectionsRow } from './collections.ts';
 import { embeddedRow, groupsRow, sizesRow } from './embedded.ts';
-import { footprintRow } from './footprint.ts';
 import { jobBacklogRow, jobsRow } from './jobs.ts';
 import { joinLinkRow } from './join-link.ts';
 import { keysRow, manyKeysRow } from './keys.ts';
-import { keyspaceLoadRow } from './keyspace-load.ts';
 import { loadManyRow, loadRow } from './load.ts';
 import { locksRow } from './locks.ts';
 import { nodesRow } from './nodes.ts';
@@ -35,9 +31,6 @@ export function allRows(builds: readonly Build[]): Row[] {
     getRow,
     steadyRow,
     embeddedRow,
-    collectionsRow,
-    clientRow,
-    clientCostRow,
     jobsRow,
     jobBacklogRow,
     locksRow,
@@ -56,10 +49,8 @@ export function allRows(builds: readonly Build[]): Row[] {
     restartRow,
     restartCheckpointRow,
     restartManyRow,
-    keyspaceLoadRow,
     pagingRow,
     loadRow,
     loadManyRow,
-    footprintRow,
   ].map((row) => row(builds));
 }

@@ -1,6 +1,6 @@
 import { stepsOf } from '../distribution.ts';
 import type { LoadFigures, LoadTask } from '../load/load-task.ts';
-import { dialogue, loadScript } from '../load/resp-client.ts';
+import { dialogue, loadScript } from '../load/resp-load-client.ts';
 import { fill, runLoad } from '../load/run-load.ts';
 import { EtcdMembers } from '../systems/etcd.ts';
 import { type Server, startBareServer, startRedis } from '../systems/server.ts';

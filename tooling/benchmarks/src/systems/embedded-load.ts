@@ -11,19 +11,15 @@ export function say(what: object): void {
 /** @param lane the concurrency slot, from 0. Commands in one slot run sequentially. */
 type Execute = (command: Uint8Array, lane: number) => Promise<unknown>;
 
-/** Runs one load per input line, with the requested number of commands in flight. Each command is counted as `operations` operations. */
-export function serveLoads(leads: boolean, execute: Execute, operations = 1): void {
+/** Runs one load per input line, with the requested number of commands in flight. */
+export function serveLoads(leads: boolean, execute: Execute): void {
   createInterface({ input: process.stdin }).on('line', (line) => {
-    void load(JSON.parse(line) as EmbeddedTask, execute, operations);
+    void load(JSON.parse(line) as EmbeddedTask, execute);
   });
   say({ leads } satisfies Ready);
 }
 
-async function load(
-  { inFlight, bytes, warmMs, ms }: EmbeddedTask,
-  execute: Execute,
-  operations: number,
-): Promise<void> {
+async function load({ inFlight, bytes, warmMs, ms }: EmbeddedTask, execute: Execute): Promise<void> {
   const command = new Uint8Array(bytes).fill(7);
   const window = new Window([]);
   let figures: LoadFigures | null = null;
@@ -39,7 +35,7 @@ async function load(
     while (figures === null) {
       const began = performance.now();
       await execute(command, lane);
-      window.note(performance.now() - began, operations);
+      window.note(performance.now() - began, 1);
     }
   };
   await Promise.all(Array.from({ length: inFlight }, (_, lane) => keepOn(lane)));

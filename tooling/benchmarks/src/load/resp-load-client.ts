@@ -38,7 +38,7 @@ export function dialogue({ operation, bytes }: Pick<LoadTask, 'operation' | 'byt
 }
 
 /** A Redis client for load. It writes prepared bytes and counts replies of a known length, because parsing would slow the load. */
-export class RespClient implements Client {
+export class RespLoadClient implements Client {
   readonly prepared: Prepared;
   readonly #socket: Socket;
   readonly #reply: Buffer;
@@ -60,11 +60,11 @@ export class RespClient implements Client {
     socket.on('error', failed);
   }
 
-  static open(task: ClientTask, failed: Failed): Promise<RespClient> {
+  static open(task: ClientTask, failed: Failed): Promise<RespLoadClient> {
     return new Promise((resolve, reject) => {
       const socket = connect({ host: '127.0.0.1', port: task.endpoint.port });
       socket.once('error', reject);
-      socket.once('connect', () => resolve(new RespClient(socket, task, failed)));
+      socket.once('connect', () => resolve(new RespLoadClient(socket, task, failed)));
     });
   }
 
