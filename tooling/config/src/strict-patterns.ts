@@ -1,7 +1,6 @@
 import { expect } from 'vitest';
 
-// `toMatchObject` lets a bare regular expression match every string. The lint rule against that sees only one file at a time, so this
-// tester also fails the assertion at run time.
+// `toMatchObject` lets a bare regular expression match every string. This tester makes such an assertion fail.
 expect.addEqualityTesters([
   (actual, expected) => (expected instanceof RegExp && !(actual instanceof RegExp) ? false : undefined),
 ]);

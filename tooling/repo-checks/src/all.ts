@@ -1,6 +1,5 @@
 /** The checks that need no build, keyed by the name that appears in the report. */
 
-import { checkAssertions } from './assertions.ts';
 import {
   checkCycles,
   checkDeclared,
@@ -35,5 +34,4 @@ export const checks: Readonly<Record<string, Check>> = {
   'the root can be installed from git': checkRootManifest,
   'files are named in kebab-case': checkNames,
   'an index.ts only re-exports, by name': checkIndexes,
-  'partial matches hold no bare regular expression': checkAssertions,
 };

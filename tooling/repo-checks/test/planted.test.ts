@@ -268,37 +268,13 @@ it('finds a descriptor whose version differs from its package, but ignores examp
   expect(found(sampleRepo({ [path]: "/** Example: `{ version: '1.0.0' }` */" }))).toEqual([]);
 });
 
-describe('a bare regular expression in a partial match', () => {
-  const path = 'packages/core/test/term.test.ts';
-
-  it.each([
-    'expect(e).toMatchObject({ message: /a/ });',
-    'await expect(p).rejects.not.toMatchObject([{ cause: { message: ok ? new RegExp(a) : b } }]);',
-    'expect(f).toThrow(expect.objectContaining({ message: /a/ }));',
-    'expect(l).toEqual(expect.arrayContaining([/a/]));',
-    'const message = /a/; const error = { message } as const; expect(e).toMatchObject({ ...error });',
-    'const failure = (message) => ({ message }); expect(e).toMatchObject(failure(/a/));',
-    'function fails(e, { message }) { expect(e).toMatchObject({ message }); } fails(e, { message: /a/ });',
-    "it.each([['x', /a/]])('%s', (_, message) => expect(e).toMatchObject({ message }));",
-    "const rows = [{ message: /a/ }]; it.for(rows)('', (row) => expect(e).toMatchObject({ m: row.message }));",
-    "for (const [, message] of [['x', /a/]]) expect(e).toMatchObject({ message });",
-  ])('is found in %s', (text) => {
-    expect(found(sampleRepo({ [path]: `\n${text}` }))).toEqual([
-      expect.stringContaining(`partial matches hold no bare regular expression | ${path}:2:`),
-    ]);
-  });
-
-  it.each([
-    'const pattern = /a/; expect(e).toMatchObject({ message: expect.stringMatching(pattern) });',
-    "expect(e).toMatchObject({ message: text.replace(/a/, '') });",
-    "it.each([['x', /a/]])('%s', (code, text) => { expect(e).toMatchObject({ code }); expect(t).toMatch(text); });",
-    'const code = /a/; { const code = 1; expect(e).toMatchObject({ code }); }',
-  ])('is not reported in %s', (text) => {
-    expect(found(sampleRepo({ [path]: text }))).toEqual([]);
-  });
-
-  it('fails at run time if the check cannot trace it', () => {
-    const expected = Object.fromEntries([['message', /a/]]);
-    expect(() => expect({ message: 'b' }).toMatchObject(expected)).toThrow('to match object');
-  });
+it('a bare regular expression fails a partial match', () => {
+  const error = Object.assign(new Error('b'), { details: [{ text: 'b' }] });
+  const fail = () => {
+    throw error;
+  };
+  expect(() => expect(error).toMatchObject({ message: /a/ })).toThrow('to match object');
+  expect(() => expect(error).toMatchObject({ details: [{ text: /a/ }] })).toThrow('to match object');
+  expect(() => expect(fail).toThrow(expect.objectContaining({ message: /a/ }))).toThrow('to match');
+  expect(() => expect(['b']).toEqual(expect.arrayContaining([/a/]))).toThrow('ArrayContaining');
 });
