@@ -1,8 +1,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
-import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freeAddresses } from '@smalti/config/free-port';
+import { RespClient } from '@smalti/config/resp-client';
 import { silentLogger } from '@smalti/core';
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import {
@@ -52,22 +52,11 @@ async function take<T>(from: AsyncIterator<T>, count: number): Promise<T[]> {
   return found;
 }
 
-/** Returns a function that sends inline commands to a member's Redis port, and waits until the port's output ends with `end`. */
-function redisOf({ servers }: Smalti): (commands: string, end: string) => Promise<void> {
-  const socket = connect(Number(servers.redis?.split(':')[1]), '127.0.0.1').setEncoding('latin1');
-  onTestFinished(() => void socket.destroy());
-  let received = '';
-  socket.on('data', (text: string) => {
-    received += text.replaceAll('\r\n', ' ');
-  });
-  socket.write(`AUTH "${password}"\r\n`);
-  return async (commands, end) => {
-    socket.write(`${commands}\r\n`);
-    await vi.waitFor(() => expect(received.slice(-end.length - 1)).toBe(`${end} `), {
-      timeout: 30_000,
-      interval: 5,
-    });
-  };
+async function connectRedis({ servers }: Smalti): Promise<RespClient> {
+  const redis = await RespClient.connect(`127.0.0.1:${servers.redis?.split(':')[1]}`, PATIENT.timeout);
+  onTestFinished(() => redis.close());
+  await redis.call('AUTH', password);
+  return redis;
 }
 
 describe.each<[string, Collections]>([
@@ -92,14 +81,16 @@ describe.each<[string, Collections]>([
   });
 
   it('are the Redis channels of the same name', async () => {
-    const redis = redisOf(first);
+    const redis = await connectRedis(first);
     const topic = smalti.topic(`${side}:redis`, { codec: textCodec });
     using subscription = await topic.subscribe();
-    await redis(`PUBLISH ${side}:redis ""`, ':1');
+    expect(await redis.call('PUBLISH', `${side}:redis`, '')).toBe(1);
     expect(await take(subscription, 1)).toEqual([message('')]);
-    await redis(`PSUBSCRIBE ${side}:r*`, `${side}:r* :1`);
+    expect(await redis.call('PSUBSCRIBE', `${side}:r*`)).toEqual(['psubscribe', `${side}:r*`, 1]);
     expect(await topic.publish('typed')).toBe(2);
-    await redis('', `${side}:redis $5 typed`);
+    await expect
+      .poll(() => redis.messages, PATIENT)
+      .toEqual([['pmessage', `${side}:r*`, `${side}:redis`, 'typed']]);
   });
 
   it('drop the oldest messages of a reader that falls behind', async () => {
@@ -144,15 +135,25 @@ it(
   PATIENT,
   async () => {
     using subscription = await first.topic<number>('script').subscribe();
-    const publish = (value: number) => `EVAL "return redis.call('publish', 'script', ${value})" 0`;
-    const undone = `EVAL "redis.call('publish', 'script', 0) return string.rep(string.rep('x', 1000), 17000)" 0`;
-    const lines = [publish(1), 'PUBLISH script 2', undone, 'MULTI', publish(3), 'PUBLISH script 4', 'EXEC'];
+    const script = (value: number) => `return redis.call('publish', 'script', ${value})`;
+    const undone = "redis.call('publish', 'script', 0) return string.rep(string.rep('x', 1000), 17000)";
     for (const member of members) {
-      await redisOf(member)(lines.join('\r\n'), '*2 :1 :1');
+      const redis = await connectRedis(member);
+      const replies = await redis.pipeline([
+        ['EVAL', script(1), '0'],
+        ['PUBLISH', 'script', '2'],
+        ['EVAL', undone, '0'],
+        ['MULTI'],
+        ['EVAL', script(3), '0'],
+        ['PUBLISH', 'script', '4'],
+        ['EXEC'],
+      ]);
+      expect(replies.at(-1)).toEqual([1, 1]);
       expect(await take(subscription, 4)).toEqual([1, 2, 3, 4].map(message));
     }
-    await redisOf(first)(publish(5).replace('EVAL', 'EVAL_RO'), 'on @user_script:1.');
-    await redisOf(first)('PUBLISH script 6', ':1');
+    const redis = await connectRedis(first);
+    expect(String(await redis.call('EVAL_RO', script(5), '0'))).toMatch(/on @user_script:1\.$/);
+    expect(await redis.call('PUBLISH', 'script', '6')).toBe(1);
     expect(await take(subscription, 1)).toEqual([message(6)]);
   },
 );
@@ -164,21 +165,11 @@ it.each([
   'the messages and the notifications of a pipeline keep their order on another node, if a message is %s',
   PATIENT,
   async (_, payload) => {
-    const received: string[] = [];
-    const { servers } = first;
-    const socket = connect(Number(servers.redis?.split(':')[1]), '127.0.0.1').setEncoding('latin1');
-    onTestFinished(() => void socket.destroy());
-    socket.on('data', (text: string) => received.push(text));
-    socket.write(`AUTH "${password}"\r\nSUBSCRIBE __keyevent@0__:hset ordered\r\n`);
-    await vi.waitFor(() => expect(received.join('')).toMatch(/:2\r\n$/), PATIENT);
-    const publish = `*3\r\n$7\r\nPUBLISH\r\n$7\r\nordered\r\n$${payload.length}\r\n${payload}`;
-    const lines = range(10).flatMap((i) => [publish, `HSET hash${i} f v`]);
-    await redisOf(second)([...lines, 'PING'].join('\r\n'), '+PONG');
-    const order = () =>
-      received
-        .join('')
-        .match(/ordered|hash\d/g)
-        ?.slice(1) ?? [];
+    const [subscriber, publisher] = [await connectRedis(first), await connectRedis(second)];
+    for (const channel of ['__keyevent@0__:hset', 'ordered']) await subscriber.call('SUBSCRIBE', channel);
+    const publish = ['PUBLISH', 'ordered', payload];
+    await publisher.pipeline(range(10).flatMap((i) => [publish, ['HSET', `hash${i}`, 'f', 'v']]));
+    const order = () => subscriber.messages.join().match(/ordered|hash\d/g) ?? [];
     await vi.waitFor(() => expect(order()).toHaveLength(20), PATIENT);
     expect(order()).toEqual(range(10).flatMap((i) => ['ordered', `hash${i}`]));
   },
@@ -193,10 +184,12 @@ it(
     await client.cell('unnoticed').set(1);
     await client.map('users').set('ada', 1);
     expect(await take(hashes, 1)).toEqual([message('users')]);
-    await redisOf(second)(
-      'CONFIG SET notify-keyspace-events E$\r\nCONFIG GET notify-keyspace-events',
-      '$2 $E',
-    );
+    const [redis, name] = [await connectRedis(second), 'notify-keyspace-events'];
+    const replies = await redis.pipeline([
+      ['CONFIG', 'SET', name, 'E$'],
+      ['CONFIG', 'GET', name],
+    ]);
+    expect(replies).toEqual(['OK', [name, '$E']]);
     await client.cell('noticed').set(1);
     expect(await take(strings, 1)).toEqual([message('noticed')]);
   },

@@ -25,6 +25,8 @@ export function encodeCommand(...words: readonly string[]): string {
 
 /** A minimal Redis client with one connection and no retries. Every call ends with its reply or with the loss of the connection. */
 export class RespClient {
+  /** The replies that arrived while no call was waiting, such as the messages of a subscription. */
+  readonly messages: Reply[] = [];
   readonly #socket: Socket;
   readonly #waiting: Waiting[] = [];
   #input: Buffer = Buffer.alloc(0);
@@ -64,6 +66,14 @@ export class RespClient {
     return new Promise((resolve, reject) => this.#waiting.push({ resolve, reject }));
   }
 
+  /** Sends the commands in one write, and returns their replies. */
+  pipeline(commands: readonly (readonly string[])[]): Promise<Reply[]> {
+    this.#socket.cork();
+    const replies = commands.map((words) => this.call(...words));
+    this.#socket.uncork();
+    return Promise.all(replies);
+  }
+
   close(): void {
     this.#socket.destroy();
     this.#end(new Error('closed here'));
@@ -81,7 +91,9 @@ export class RespClient {
       const read = readReply(this.#input, at);
       if (read === null) break;
       at = read.end;
-      this.#waiting.shift()?.resolve(read.reply);
+      const waiting = this.#waiting.shift();
+      if (waiting === undefined) this.messages.push(read.reply);
+      else waiting.resolve(read.reply);
     }
     this.#input = this.#input.subarray(at);
   }

@@ -6,7 +6,6 @@ import { MAX_HALF_CLOSED_MS } from '../../src/resp/execution/blocking-pop.ts';
 import { RespServer } from '../../src/resp/resp-server.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 import { RawClient, request } from '../support/raw-client.ts';
-import { readReplies } from '../support/replies.ts';
 
 let group: FakeGroup;
 let server: RespServer;
@@ -154,13 +153,9 @@ describe('a client blocked on an element', () => {
 
 /** Sends the lines in one pipeline, and returns the replies that arrive before that to a final PING, without quotes and array heads. */
 async function exchange(client: RawClient, lines = ''): Promise<string[]> {
-  const calls = [...lines.split('; ').filter(Boolean), 'PING the-end'];
-  client.send(calls.map((line) => request(...line.split(' '))).join(''));
-  let text = '';
-  while (!text.endsWith('the-end\r\n')) text += await client.take(client.received.length || 1);
-  return readReplies(text)
-    .slice(0, -1)
-    .map((reply) => reply.replace(/\*\d+\s|"/g, '').replaceAll('\n', ' '));
+  const calls = lines.split('; ').filter(Boolean);
+  const replies = await client.exchange(calls.map((line) => request(...line.split(' '))));
+  return replies.map((reply) => reply.replace(/\*\d+\s|"/g, '').replaceAll('\n', ' '));
 }
 
 const blockedIn = (line: string): Promise<RawClient> => waiting(...line.split(' '));

@@ -23,11 +23,7 @@ afterEach(async () => {
   await server.close(10);
 });
 
-/** Sends these lines at once, followed by `QUIT`, and returns all replies except the last. */
-async function answers(...lines: readonly string[]): Promise<string> {
-  client.send(`${lines.join('\r\n')}\r\nQUIT\r\n`);
-  return (await client.rest()).replace(/\+OK\r\n$/, '');
-}
+const answers = (...lines: readonly string[]) => client.sendAndQuit(lines);
 
 it('fields are set and read, also within a transaction', async () => {
   expect(await answers('HSET h a 1 b 2', 'HGET h b', 'HGET h c', 'HGET none a', 'HSET h a')).toBe(

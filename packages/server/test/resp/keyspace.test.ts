@@ -21,12 +21,7 @@ afterEach(async () => {
   await server.close(10);
 });
 
-/** Returns exactly the replies to these lines. */
-async function answers(...lines: readonly string[]): Promise<string> {
-  const other = new RawClient(port);
-  other.send(`${lines.join('\r\n')}\r\nQUIT\r\n`);
-  return (await other.rest()).replace(/\+OK\r\n$/, '');
-}
+const answers = (...lines: readonly string[]) => new RawClient(port).sendAndQuit(lines);
 
 function fill(count: number): string[] {
   const keys = Array.from({ length: count }, (_, i) => `key:${i}`);

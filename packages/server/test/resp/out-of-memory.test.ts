@@ -34,10 +34,7 @@ afterEach(async () => {
   await Promise.all([resp.close(10), http.close(10)]);
 });
 
-async function answers(...lines: readonly string[]): Promise<string> {
-  client.send(`${lines.join('\r\n')}\r\nQUIT\r\n`);
-  return (await client.rest()).replace(/\+OK\r\n$/, '');
-}
+const answers = (...lines: readonly string[]) => client.sendAndQuit(lines);
 
 it('writes that need memory are refused with the error of Redis, and other commands work', async () => {
   const refused = ['SET c 1', 'MSET c 1', 'INCR a', 'APPEND a 1', 'SETEX c 5 1'];

@@ -39,14 +39,7 @@ function connect(at = port): RawClient {
   return client;
 }
 
-/** Sends the lines, and returns all that arrives before the reply to a final PING. */
-async function exchange(client: RawClient, ...lines: readonly string[]): Promise<string[]> {
-  client.send([...lines, 'PING the-end'].map(encode).join(''));
-  let text = '';
-  while (!text.endsWith('the-end\r\n') && !client.closed)
-    text += await client.take(client.received.length || 1);
-  return readReplies(text).slice(0, -1);
-}
+const exchange = (client: RawClient, ...lines: readonly string[]) => client.exchange(lines.map(encode));
 
 /** Runs each step on the connection that it names: a, b or c. Returns the replies, and the messages that each step has caused on a and b. */
 async function transcript(at: number, protocol: 2 | 3, steps: readonly string[]): Promise<string[]> {

@@ -20,12 +20,7 @@ afterEach(async () => {
   await server.close(10);
 });
 
-/** Returns exactly the replies to these lines. */
-async function answers(...lines: readonly string[]): Promise<string> {
-  const client = new RawClient(port);
-  client.send(`${lines.join('\r\n')}\r\nQUIT\r\n`);
-  return (await client.rest()).replace(/\+OK\r\n$/, '');
-}
+const answers = (...lines: readonly string[]) => new RawClient(port).sendAndQuit(lines);
 
 describe('client sessions over the Redis protocol', () => {
   it('are opened, and assign sequence numbers to commands', async () => {

@@ -27,11 +27,7 @@ afterEach(async () => {
   await server.close(10);
 });
 
-/** Sends these lines at once, followed by `QUIT`, and returns all replies except the last. */
-async function answers(...lines: readonly string[]): Promise<string> {
-  client.send(`${lines.join('\r\n')}\r\nQUIT\r\n`);
-  return (await client.rest()).replace(/\+OK\r\n$/, '');
-}
+const answers = (...lines: readonly string[]) => client.sendAndQuit(lines);
 
 function stored(key: string): string | null {
   const found = group.machine.query({ op: 'get', key });
