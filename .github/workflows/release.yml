@@ -1,4 +1,5 @@
 # While main has changesets, this workflow maintains a pull request that versions the packages. Merging that pull request publishes them.
+# npm trusts this workflow by its file name: see docs/internals/releasing.md.
 name: Release
 
 on:
@@ -10,14 +11,21 @@ permissions: {}
 concurrency: ${{ github.workflow }}
 
 jobs:
-  release:
-    runs-on: ubuntu-latest
-    timeout-minutes: 45
+  test:
+    uses: ./.github/workflows/test.yml
     permissions:
+      contents: read
+
+  version:
+    needs: test
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    permissions:
+      actions: write
       contents: write
       pull-requests: write
-      # npm records the provenance of each package with this token.
-      id-token: write
+    outputs:
+      has-changesets: ${{ steps.changesets.outputs.has-changesets }}
     steps:
       - uses: actions/checkout@v7
         with:
@@ -25,13 +33,44 @@ jobs:
       - uses: actions/setup-node@v7
         with:
           node-version: 24
+      - run: npx -y pnpm@10 install --frozen-lockfile
+      - id: changesets
+        uses: changesets/action@v2
+        with:
+          version-script: npx -y pnpm@10 release:version
+          commit-message: "all: version the packages"
+          pr-title: "all: version the packages"
+      # A push with the workflow's token starts no workflow, but a dispatch does.
+      - name: Test the version pull request
+        if: steps.changesets.outputs.pr-number != ''
+        run: gh workflow run test.yml --ref "changeset-release/$GITHUB_REF_NAME"
+        env:
+          GH_TOKEN: ${{ github.token }}
+
+  publish:
+    needs: version
+    if: needs.version.outputs.has-changesets == 'false'
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    permissions:
+      contents: write
+      # npm authenticates the workflow with this token, and signs the provenance of each package.
+      id-token: write
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      # Trusted publishing needs npm 11.5.1 or newer, which the latest Node.js 24 includes.
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 24
+          check-latest: true
+          package-manager-cache: false
           registry-url: https://registry.npmjs.org
       - run: npx -y pnpm@10 install --frozen-lockfile
       - uses: changesets/action@v2
         with:
-          version-script: npx -y pnpm@10 release:version
           publish-script: npx -y pnpm@10 release --publish
-          commit-message: "all: version the packages"
-          pr-title: "all: version the packages"
         env:
-          NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
+          # This secret exists only during the first release of a package, which cannot have a trusted publisher yet.
+          NODE_AUTH_TOKEN: ${{ secrets.NPM_FIRST_RELEASE_TOKEN }}

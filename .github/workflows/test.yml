@@ -1,6 +1,12 @@
 name: Test
 
-on: [push, pull_request]
+# The release workflow calls this one for main, and dispatches it for the version pull request.
+on:
+  push:
+    branches-ignore: [main]
+  pull_request:
+  workflow_call:
+  workflow_dispatch:
 
 permissions:
   contents: read
@@ -12,7 +18,7 @@ concurrency:
 jobs:
   test:
     # A pull request from this repository is already tested as a push.
-    if: github.event_name == 'push' || github.event.pull_request.head.repo.full_name != github.repository
+    if: github.event_name != 'pull_request' || github.event.pull_request.head.repo.full_name != github.repository
     runs-on: ubuntu-latest
     timeout-minutes: 30
     # The test command installs Debian's packages.

@@ -59,7 +59,7 @@ describe('the workflows', () => {
   it('call only scripts that exist', () => {
     const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
     const called = [...text.matchAll(/pnpm@10 (\S+)/g)].map(([, name = '']) => name);
-    expect(called.filter((name) => !(name in scripts))).toEqual(['install']);
+    expect([...new Set(called)].filter((name) => !(name in scripts))).toEqual(['install']);
   });
 
   it('pass actionlint', needs('actionlint'), () => {

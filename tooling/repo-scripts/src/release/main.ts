@@ -3,7 +3,7 @@
  * from there into empty folders with each package manager. Without `--publish`, nothing is uploaded, and the output ends with the commands
  * that publish them. With it, the versions that npm lacks are published and tagged.
  *
- * Usage: node run.js release/main [--publish]
+ * Usage: node run.js release/main [--publish [--no-provenance]]
  */
 import { dirname, join, relative } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -13,23 +13,27 @@ import { root, run, turbo } from '../turbo.ts';
 import { LocalRegistry } from './local-registry.ts';
 import { nameIn, packFolders, publishTo } from './pack.ts';
 import { ADD, installIn, installManagers, type PackageManager } from './package-managers.ts';
-import { findUnpublished, publish } from './publish.ts';
+import { findProvenanceProblem, findUnpublished, publish, withWorkflowUrl } from './publish.ts';
 import { stagePackages } from './stage.ts';
 import { tryPlugins } from './try-plugins.ts';
 import { tryProgram } from './try-program.ts';
 
 const { values: flags } = parseArgs({
   args: process.argv.slice(2).filter((arg) => arg !== '--'),
-  options: { publish: { type: 'boolean' } },
+  options: { publish: { type: 'boolean' }, 'no-provenance': { type: 'boolean' } },
 });
-const repository = readRepository();
-const hasAddress = repository.root.repository !== undefined;
-const hasProvenance = hasAddress && process.env.CI !== undefined;
+const repository = withWorkflowUrl(readRepository(), process.env);
+const hasProvenance = !flags['no-provenance'];
 const manifests = publishedPackages(repository).map(({ manifest }) => manifest);
 const unpublished = flags.publish ? await findUnpublished(manifests, process.env) : [];
 if (flags.publish && unpublished.length === 0) {
   console.log('there is nothing to publish: npm has these versions, or they are development versions');
   process.exit(0);
+}
+const problem = flags.publish && hasProvenance ? findProvenanceProblem(process.env) : null;
+if (problem !== null) {
+  console.error(problem);
+  process.exit(1);
 }
 
 if (turbo(['run', 'build', '--output-logs=errors-only'], { output: 'inherit' }).status !== 0) process.exit(1);
@@ -54,7 +58,7 @@ try {
   }
   await tryPlugins(machine, env);
   if (flags.publish) await publishAndTag();
-  else sayHowToPublish();
+  else printHowToPublish();
 } catch (error) {
   machine.keep = true;
   console.log(`FAILED: ${(error as Error).message}\nthe files are in ${machine.place}`);
@@ -68,21 +72,14 @@ async function publishAndTag(): Promise<void> {
     throw new Error('the packages are published, but tagging failed; run `pnpm changeset git-tag`');
 }
 
-function sayHowToPublish(): void {
-  const flag = hasProvenance ? '' : ' --provenance=false';
+function printHowToPublish(): void {
   console.log(`
-To publish them, log in with an account that may publish smalti and @smalti/*, and run:
+The release workflow publishes them with provenance: see docs/internals/releasing.md.
+To publish them without provenance, log in with an account that may publish smalti and @smalti/*, and run:
 
   npm login
-  for tarball in ${relative(process.cwd(), join(root, '.release')) || '.'}/*.tgz; do npm publish "$tarball"${flag}; done
+  for tarball in ${relative(process.cwd(), join(root, '.release')) || '.'}/*.tgz; do npm publish "$tarball" --provenance=false; done
 `);
-  if (!hasAddress) {
-    console.log(
-      'The root package.json has no "repository": the packages name none, and npm cannot prove where they come from.',
-    );
-  } else if (flag !== '') {
-    console.log(
-      'npm can prove where packages come from only if the CI of the repository publishes them, without that flag.',
-    );
-  }
+  if (repository.root.repository === undefined)
+    console.log('The root package.json has no "repository", so the packages name none.');
 }

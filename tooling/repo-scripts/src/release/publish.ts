@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import type { Manifest } from '@smalti/repo-checks';
+import type { Manifest, Repository } from '@smalti/repo-checks';
 
 type Release = Pick<Manifest, 'name' | 'version'>;
 
@@ -37,6 +37,22 @@ export async function findUnpublished(
   return unpublished;
 }
 
+/** In GitHub Actions, sets the root's `repository` to the workflow's, because npm rejects provenance that names any other. */
+export function withWorkflowUrl(repository: Repository, env: NodeJS.ProcessEnv): Repository {
+  const { GITHUB_SERVER_URL: server, GITHUB_REPOSITORY: name } = env;
+  if (!server || !name) return repository;
+  return { ...repository, root: { ...repository.root, repository: `git+${server}/${name}.git` } };
+}
+
+/** Returns the reason why npm cannot record provenance in this environment, or null. */
+export function findProvenanceProblem(env: NodeJS.ProcessEnv): string | null {
+  const missing = ['GITHUB_SERVER_URL', 'GITHUB_REPOSITORY', 'ACTIONS_ID_TOKEN_REQUEST_URL'].find(
+    (name) => !env[name],
+  );
+  if (missing === undefined) return null;
+  return `cannot publish with provenance: ${missing} is not set; publish from GitHub Actions with the permission "id-token: write", or pass --no-provenance`;
+}
+
 /** Publishes the tarballs of these packages from `folder`. */
 export async function publish(
   packages: readonly Release[],
@@ -47,6 +63,6 @@ export async function publish(
   for (const { name, version } of packages) {
     const tarball = join(folder, `${name.replace('@', '').replace('/', '-')}-${version}.tgz`);
     await npm(['publish', tarball, `--provenance=${hasProvenance}`], env);
-    console.log(`published ${name}@${version}`);
+    console.log(`published ${name}@${version} ${hasProvenance ? 'with' : 'without'} provenance`);
   }
 }
