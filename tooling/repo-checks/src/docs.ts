@@ -29,7 +29,7 @@ const packageFolder = join(import.meta.dirname, '..');
 const runTimeoutMs = 30_000;
 
 export function readDocuments(root: string): SourceFile[] {
-  return globSync(['*.md', 'docs/**/*.md', '{packages,apps,tooling}/*/*.md'], { cwd: root })
+  return globSync(['*.md', 'docs/**/*.md', 'tooling/*.md', '{packages,apps,tooling}/*/*.md'], { cwd: root })
     .filter((path) => !path.endsWith('CHANGELOG.md'))
     .sort()
     .map((path) => ({
