@@ -114,7 +114,7 @@ export { checkEnvironment, type Environment } from './settings/environment.ts';
 export { checked, type Flags, readNamedFile, take } from './settings/flag-values.ts';
 export { type GroupKeys, readKeyFile } from './settings/key-file.ts';
 export { declaredMachine, openMachine } from './settings/machine-setting.ts';
-export { nodeSettings, settingOf } from './settings/node-settings.ts';
+export { nodeSettings } from './settings/node-settings.ts';
 export { clientPassword } from './settings/passwords.ts';
 export { defaultTextOf, SETTING_ROWS, SETTINGS, type Setting, type SettingKey } from './settings/schema.ts';
 export type {

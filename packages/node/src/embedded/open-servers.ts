@@ -7,7 +7,6 @@ import { OnlineTracker } from '../runtime/online-tracker.ts';
 import { NodeServers } from '../servers/node-servers.ts';
 import type { KvGroup, KvService, KvTraffic } from '../service/node-service.ts';
 import { VERSION } from '../service/version.ts';
-import { serviceSettings } from '../settings/node-settings.ts';
 import { SETTINGS } from '../settings/schema.ts';
 import { SettingsSource } from '../settings/settings-source.ts';
 import type { ServerOptions } from './generated/options.ts';
@@ -48,7 +47,6 @@ export async function openServers(
   const settings = optionSettings(source, given);
   const logger = toLogger(given.logger);
   const service = new HeldService(held);
-  serviceSettings.set(service, settings);
   try {
     const servers = await NodeServers.open(service, settings, logger, deps.loadProtocols);
     const { resp: redis, http } = servers;

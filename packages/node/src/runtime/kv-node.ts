@@ -35,7 +35,6 @@ import { loadScriptEngine } from '../servers/protocols.ts';
 import { CommandTimes } from '../service/command-times.ts';
 import type { KvDemoMode, KvService, KvTracer, KvTraffic, NodeService } from '../service/node-service.ts';
 import { VERSION } from '../service/version.ts';
-import { serviceSettings } from '../settings/node-settings.ts';
 import { settingName } from '../settings/schema.ts';
 import type { AllSettings, MemberSettings } from '../settings/settings.ts';
 import { CommandTracer } from '../telemetry/command-tracer.ts';
@@ -96,6 +95,8 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   readonly electionMinMs: number | undefined;
   readonly notifyKeyspaceEvents: string | undefined;
   readonly sentinelNames: readonly string[] | undefined;
+  readonly requireCheckedInput: boolean | undefined;
+  readonly clientQueryTimeoutMs: number | undefined;
   group: GroupOf<Machine> | null = null;
   readonly scheduler = new NodeScheduler();
   checkpoints: KvService['checkpoints'] = null;
@@ -136,7 +137,8 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     this.notifyKeyspaceEvents = settings.notifyKeyspaceEvents;
     this.sentinelNames = settings.sentinelNames;
     this.#settings = settings;
-    serviceSettings.set(this, settings);
+    this.requireCheckedInput = this.#settings.requireCheckedInput;
+    this.clientQueryTimeoutMs = this.#settings.clientQueryTimeoutMs;
     this.#deps = deps;
     this.ports = deps.ports ?? { clock: nodeClock, random: nodeRandom };
     this.#directory = new NodeDirectory(this as NodeService & this, settings, this.#shutdown.closers);

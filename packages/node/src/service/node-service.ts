@@ -86,6 +86,10 @@ export interface NodeService<Machine = AnyStateMachine> {
   readonly notifyKeyspaceEvents?: string | undefined;
   /** The master names that `SENTINEL MASTERS` lists. Default: `mymaster`. */
   readonly sentinelNames?: readonly string[] | undefined;
+  /** True to refuse the calls of clients that a defined machine's schemas cannot check. */
+  readonly requireCheckedInput?: boolean | undefined;
+  /** The time limit of a client's query of a custom machine, in milliseconds; 0 for none. The default depends on the machine. */
+  readonly clientQueryTimeoutMs?: number | undefined;
   /** The certificate's expiry, and whether clients may connect without TLS; null or absent if there is no certificate. */
   readonly tls?: { readonly until: Date; readonly optional: boolean } | null;
   /** The view of the whole cluster; null or absent if the node provides none. */

@@ -8,14 +8,7 @@ import { isTlsUrl } from './checks.ts';
 import type { Environment } from './environment.ts';
 import type { Flags } from './flag-values.ts';
 import { passwordsIn } from './passwords.ts';
-import {
-  SERVER_LIMITS,
-  SETTINGS,
-  type Setting,
-  type SettingKey,
-  type SettingValues,
-  settingName,
-} from './schema.ts';
+import { SERVER_LIMITS, settingName } from './schema.ts';
 import { settingWarnings } from './setting-warnings.ts';
 import type { AllSettings, MemberSettings, ProcessSettings } from './settings.ts';
 import { SettingsSource } from './settings-source.ts';
@@ -107,17 +100,6 @@ export function commonSettings(source: SettingsSource) {
   checkTickets(source);
   const warnings = settingWarnings(source, settings.adminToken);
   return { ...settings, ...(warnings.length === 0 ? {} : { warnings }) };
-}
-
-/** The rows that `commonSettings` passes on under their own key. */
-type CommonKey = SettingKey & keyof ReturnType<typeof commonSettings>;
-
-/** The settings behind each `NodeService`. They are no field of it, because they include secrets. */
-export const serviceSettings = new WeakMap<object, Partial<Record<CommonKey, unknown>>>();
-
-/** Returns a setting of the node behind a `NodeService`, or else the default in its row. */
-export function settingOf<Key extends CommonKey>(service: object, key: Key): SettingValues[Key] {
-  return (serviceSettings.get(service)?.[key] ?? (SETTINGS[key] as Setting).default) as SettingValues[Key];
 }
 
 /** Returns true if a node finds its peers through DNS or a discovery plugin. */

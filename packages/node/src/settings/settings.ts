@@ -83,10 +83,6 @@ export interface MemberSettings extends SettingsOrigin {
   readonly servers: Partial<ServerLimits>;
   /** The node's memory limit in bytes; null or absent for three quarters of what is available to Node.js. */
   readonly maxMemoryBytes?: number | null;
-  /** True to refuse the calls of clients that a defined machine's schemas cannot check; undefined if nobody has chosen. */
-  readonly requireCheckedInput?: boolean | undefined;
-  /** The time limit of a client's query of a custom machine, in milliseconds; 0 for none. */
-  readonly clientQueryTimeoutMs?: number | undefined;
   /** The time limit of a slow Lua script, in milliseconds. */
   readonly scriptTimeLimitMs?: number | undefined;
   /** The flags of keyspace notifications, as in Redis. Default: none. */

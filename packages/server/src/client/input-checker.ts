@@ -1,6 +1,6 @@
 import { type Logger, SmaltiError } from '@smalti/core';
 import { type DefinedCall, type InputVerdict, inputCheckOf } from '@smalti/core/internal';
-import { checkedMachineOf, type NodeService, settingOf } from '@smalti/node/internal';
+import { checkedMachineOf, type NodeService } from '@smalti/node/internal';
 
 const SETTING = 'requireCheckedInput (--require-checked-input)';
 const ADVICE =
@@ -39,7 +39,7 @@ export class InputChecker {
     if ('input' in verdict) return verdict.input === call.input ? call : { ...call, input: verdict.input };
     const { rejection } = verdict;
     const why = `the client did not send its original input, and the schema ${rejection === null ? 'changes' : 'rejects'} the input that it sent`;
-    if (settingOf(this.#service, 'requireCheckedInput') !== true) {
+    if (this.#service.requireCheckedInput !== true) {
       // The issues are left out, because they may quote the input.
       this.#warnOnce(
         `a call of ${subject} passed unchecked, because ${why}: ${ADVICE}. Set ${SETTING} to refuse such calls`,

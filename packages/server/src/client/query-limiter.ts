@@ -6,7 +6,7 @@ import {
   GuardedQuery,
   inputCheckOf,
 } from '@smalti/core/internal';
-import { checkedMachineOf, type NodeService, settingOf, usesKeyspace } from '@smalti/node/internal';
+import { checkedMachineOf, type NodeService, usesKeyspace } from '@smalti/node/internal';
 import type { Group } from '@smalti/raft';
 import type { Watchdog } from './watchdog.ts';
 
@@ -81,7 +81,7 @@ export class QueryLimiter {
   }
 
   private constructor(deps: QueryLimiterDeps) {
-    const givenMs = settingOf(deps.service, 'clientQueryTimeoutMs');
+    const givenMs = deps.service.clientQueryTimeoutMs;
     this.#deps = deps;
     this.#machine = checkedMachineOf(deps.service);
     const { inner } = this.#machine;

@@ -1,4 +1,4 @@
-import { type KvService, notifyNamedMaster, settingOf, splitAddress } from '@smalti/node/internal';
+import { type KvService, notifyNamedMaster, SETTINGS, splitAddress } from '@smalti/node/internal';
 import { processClock } from '../../shares/process-clock.ts';
 import type { ClientLink } from './client-link.ts';
 import { Evacuation, type EvacuationDeps } from './sentinel-evacuation.ts';
@@ -69,7 +69,7 @@ export class Sentinel {
 
   /** The names under which `SENTINEL MASTERS` lists the cluster. */
   get names(): readonly string[] {
-    return this.#service.sentinelNames ?? settingOf(this.#service, 'sentinelNames');
+    return this.#service.sentinelNames ?? SETTINGS.sentinelNames.default;
   }
 
   /**
