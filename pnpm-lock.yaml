@@ -300,31 +300,31 @@ importers:
   apps/node-cluster:
     dependencies:
       '@smalti/cli':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/cli
       '@smalti/core':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/core
       '@smalti/keyspace':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/keyspace
       '@smalti/log-replay':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/log-replay
       '@smalti/server':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/server
       '@smalti/snapshot-sync':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/snapshot-sync
       '@smalti/storage-chunks':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/storage-chunks
       '@smalti/storage-wal':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/storage-wal
       '@smalti/transport-ws':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/transport-ws
     devDependencies:
       '@aws-sdk/credential-provider-node':
@@ -470,25 +470,25 @@ importers:
   packages/cli:
     dependencies:
       '@smalti/backup':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../backup
       '@smalti/keyspace':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../keyspace
       '@smalti/node':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../node
       '@smalti/platform-node':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../platform-node
       '@smalti/raft':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../raft
       '@smalti/storage-chunks':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../storage-chunks
       '@smalti/transport-ws':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../transport-ws
       commander:
         specifier: 'catalog:'
@@ -525,13 +525,13 @@ importers:
   packages/client:
     dependencies:
       '@smalti/collections':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../collections
       '@smalti/keyspace':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../keyspace
       '@smalti/machine':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../machine
       ws:
         specifier: 'catalog:'
@@ -571,7 +571,7 @@ importers:
   packages/collections:
     dependencies:
       '@smalti/keyspace':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../keyspace
       cborg:
         specifier: 'catalog:'
@@ -608,22 +608,22 @@ importers:
   packages/compliance:
     dependencies:
       '@smalti/platform-node':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../platform-node
       '@smalti/raft':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../raft
       '@smalti/simulator':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../simulator
       '@smalti/storage-memory':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../storage-memory
       '@smalti/transport-memory':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../transport-memory
       '@smalti/wire':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../wire
     devDependencies:
       '@smalti/config':
@@ -726,7 +726,7 @@ importers:
   packages/log-replay:
     dependencies:
       '@smalti/sync-kit':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../sync-kit
     devDependencies:
       '@smalti/compliance':
@@ -763,7 +763,7 @@ importers:
   packages/machine:
     dependencies:
       '@smalti/keyspace':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../keyspace
     devDependencies:
       '@smalti/compliance':
@@ -794,43 +794,43 @@ importers:
   packages/node:
     dependencies:
       '@smalti/auto-sync':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../auto-sync
       '@smalti/backup':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../backup
       '@smalti/collections':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../collections
       '@smalti/keyspace':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../keyspace
       '@smalti/log-replay':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../log-replay
       '@smalti/platform-node':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../platform-node
       '@smalti/raft':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../raft
       '@smalti/snapshot-sync':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../snapshot-sync
       '@smalti/storage-chunks':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../storage-chunks
       '@smalti/storage-memory':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../storage-memory
       '@smalti/storage-s3':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../storage-s3
       '@smalti/storage-wal':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../storage-wal
       '@smalti/transport-ws':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../transport-ws
       jose:
         specifier: 'catalog:'
@@ -894,7 +894,7 @@ importers:
   packages/raft:
     dependencies:
       '@smalti/wire':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../wire
     devDependencies:
       '@smalti/config':
@@ -928,28 +928,28 @@ importers:
         specifier: 'catalog:'
         version: 2.1.9(hono@4.13.19)
       '@smalti/backup':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../backup
       '@smalti/cli':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../cli
       '@smalti/client':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../client
       '@smalti/collections':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../collections
       '@smalti/keyspace':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../keyspace
       '@smalti/node':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../node
       '@smalti/platform-node':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../platform-node
       '@smalti/raft':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../raft
       hono:
         specifier: 'catalog:'
@@ -1032,46 +1032,46 @@ importers:
   packages/smalti:
     dependencies:
       '@smalti/adapters':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../adapters
       '@smalti/cli':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../cli
       '@smalti/client':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../client
       '@smalti/collections':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../collections
       '@smalti/core':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../core
       '@smalti/keyspace':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../keyspace
       '@smalti/machine':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../machine
       '@smalti/node':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../node
       '@smalti/platform-node':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../platform-node
       '@smalti/server':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../server
       '@smalti/simulator':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../simulator
       '@smalti/storage-memory':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../storage-memory
       '@smalti/storage-s3':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../storage-s3
       '@smalti/transport-memory':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../transport-memory
     devDependencies:
       '@fastify/cookie':
@@ -1141,7 +1141,7 @@ importers:
   packages/snapshot-sync:
     dependencies:
       '@smalti/sync-kit':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../sync-kit
       protobufjs:
         specifier: 'catalog:'

@@ -1,2 +1,88 @@
-/* The entry point `@smalti/core/internal`: the hooks that Smalti's own packages share. It may change in any release. */
+/* The entry point `@smalti/core/internal`: the code that only Smalti's own packages share. It may change in any release. */
+
+export { abortedError, withSignal } from './building-blocks/abort.ts';
+export { InFlightMap } from './building-blocks/client-session/in-flight-map.ts';
+export { ClosableIterator, type IteratorSource } from './building-blocks/closable-iterator.ts';
+export { DEFAULT_CALL_TIMEOUT_MS } from './building-blocks/delays.ts';
+export { checkOptions, checkOptionsObject, isOptionsObject } from './building-blocks/known-options.ts';
+export {
+  checkedCodec,
+  copyOf,
+  isBytes,
+  isThenable,
+  missingMethod,
+  synchronous,
+  wrongResult,
+} from './building-blocks/validation/returned-values.ts';
+export { decodeTrusted } from './codec/codec.ts';
+export { hasHeadroom, prependHeader } from './codec/head-room.ts';
+export { ownPieces } from './codec/own-bytes.ts';
+export { checkDescriptor } from './contracts/descriptor.ts';
+export { itemCursor } from './contracts/machine/item-cursor.ts';
+export {
+  decodeMachineVersion,
+  encodeMachineVersion,
+  type KnownVersions,
+  versionsOf,
+} from './contracts/machine/machine-version.ts';
+export { brand } from './errors/brand.ts';
+export { unreachable, violated } from './errors/invariant.ts';
+export {
+  type CommandEnvelope,
+  decodeEnvelope,
+  encodeEnvelope,
+  MAX_ENVELOPE_BYTES,
+  MAX_RUN_PARTS,
+  type PlainCommand,
+  type RunPart,
+  type SessionClose,
+  type SessionCommand,
+  type SessionFill,
+} from './formats/command-envelope.ts';
+export {
+  decodeConfiguration,
+  encodeConfiguration,
+  isAddress,
+  keyOf,
+  MAX_ADDRESS_BYTES,
+  MAX_MEMBERS,
+  membersOf,
+} from './formats/configuration.ts';
+export {
+  checksumOf,
+  type EntryDraft,
+  FRAME_HEADER_BYTES,
+  Framer,
+  isKnownKind,
+  MAX_PAYLOAD_BYTES,
+} from './formats/frame.ts';
+export { decodeGenesis, encodeGenesis, type Genesis } from './formats/genesis.ts';
+export { deriveGroupId, type GroupIdInputs } from './formats/group-id.ts';
+export {
+  decodeSkip,
+  type EntryName,
+  encodeSkip,
+  isSkipReason,
+  MAX_SKIP_REASON_BYTES,
+  nameOfEntry,
+  SKIPPED_REASON,
+  type Skip,
+  sameEntry,
+} from './formats/skip.ts';
+export { checkedLogStore } from './host/checked-plugins/checked-log-store.ts';
+export {
+  CheckedMachine,
+  type MachineListener,
+  machineError,
+} from './host/checked-plugins/checked-machine.ts';
+export { CheckedSnapshot, type SnapshotOrigin } from './host/checked-plugins/checked-snapshot.ts';
+export { checkedSnapshotStore } from './host/checked-plugins/checked-snapshot-store.ts';
+export { checkedTransport } from './host/checked-plugins/checked-transport.ts';
 export * from './host/checked-plugins/machine-hooks.ts';
+export type { GuardPorts } from './host/checked-plugins/plugin-guard.ts';
+export {
+  CheckpointViews,
+  type CheckpointViewsDeps,
+  type StoredCheckpoint,
+} from './host/paging/checkpoint-views.ts';
+export { memberId, memberIncarnation } from './vocabulary/ids.ts';

@@ -1,5 +1,6 @@
 /** The checks that need no build, keyed by the name that appears in the report. */
 
+import { checkCoreImports, checkCoreRoot } from './core-exports.ts';
 import {
   checkCycles,
   checkDeclared,
@@ -22,6 +23,8 @@ export const checks: Readonly<Record<string, Check>> = {
   'packages import only allowed packages': (repository) => checkZones(repository),
   'every published package has its row in the table': (repository) => checkEveryPackageHasZone(repository),
   'packages are imported by their entry points': checkEntryPoints,
+  'the root of core exports only its public names': checkCoreRoot,
+  'deprecated names of core are not imported': checkCoreImports,
   'libraries that are imported are declared': checkDeclared,
   'dependencies form no cycle': checkCycles,
   'files import each other without cycles': (repository) => checkFileCycles(repository),

@@ -3,6 +3,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type PackFile, publint } from 'publint';
 import { formatMessage } from 'publint/utils';
+import { parse } from './parse.ts';
 import type { Manifest, Package, Repository, Violation } from './repository.ts';
 
 const core = '@smalti/core';
@@ -17,7 +18,7 @@ export function publishedPackages(repository: Repository): Package[] {
 /** Checks this repository's own rules for manifests. */
 export function checkManifests(repository: Repository): Violation[] {
   return publishedPackages(repository).flatMap(({ folder, manifest }) =>
-    problemsOf(folder, manifest).map((message) => ({ path: `${folder}/package.json`, message })),
+    problemsOf(repository, folder, manifest).map((message) => ({ path: `${folder}/package.json`, message })),
   );
 }
 
@@ -52,7 +53,10 @@ function publishedFiles(folder: string, { files }: Manifest): PackFile[] {
 /** Packages that programs do not import alongside the others: `smalti` includes all the others, and `create-smalti-plugin` is a command. */
 const BY_THEMSELVES = ['packages/smalti', 'packages/create-smalti-plugin'];
 
-function problemsOf(folder: string, manifest: Manifest): string[] {
+/** The packages that plugin authors copy or depend on. `auto-sync` is not one of them, because it hosts other strategies as a node does. */
+const MODEL_PLUGINS = /^packages\/(storage-.*|transport-.*|platform-.*|log-replay|snapshot-sync|sync-kit)$/;
+
+function problemsOf(repository: Repository, folder: string, manifest: Manifest): string[] {
   const problems: string[] = [];
   const expect = (holds: boolean, message: string) => {
     if (!holds) problems.push(message);
@@ -89,12 +93,26 @@ function problemsOf(folder: string, manifest: Manifest): string[] {
   expect(keywords.includes('smalti'), 'keywords is not a list with smalti');
   for (const entry of badEntries(manifest.exports)) problems.push(`exports '${entry}' is not types, default`);
 
+  const internalsUser = repository.files.find(
+    (file) =>
+      file.path.startsWith(`${folder}/src/`) &&
+      parse(file).imports.some(({ name }) => name === `${core}/internal`),
+  );
+  if (internalsUser !== undefined)
+    expect(
+      !MODEL_PLUGINS.test(folder),
+      `${internalsUser.path} imports ${core}/internal, which a plugin may not`,
+    );
+
   // Peer dependencies use a separate pnpm catalog, because the user's program supplies its own version of them.
   const all = { dependencies, devDependencies, peerDependencies };
   for (const [kind, ranges] of Object.entries(all)) {
     const catalog = kind === 'peerDependencies' ? 'catalog:peers' : 'catalog:';
+    // The internals may change in any version of core, and a later version of a dependency may require such a core.
+    const isExact = kind === 'dependencies' || (kind === 'peerDependencies' && internalsUser !== undefined);
+    const own = isExact ? 'workspace:*' : 'workspace:^';
     for (const [name, range] of Object.entries(ranges)) {
-      const wanted = name === 'smalti' || name.startsWith('@smalti/') ? 'workspace:^' : catalog;
+      const wanted = name === 'smalti' || name.startsWith('@smalti/') ? own : catalog;
       expect(range === wanted, `${name} is '${range}' and not '${wanted}'`);
     }
   }

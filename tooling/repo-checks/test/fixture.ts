@@ -34,7 +34,7 @@ const packages: readonly Package[] = [
   {
     readme: '## Source layout\n\n| `group/` |\n| `catch-up/` |\n| `engine/` |\n',
     ...published('packages/raft', {
-      dependencies: { '@smalti/wire': 'workspace:^' },
+      dependencies: { '@smalti/wire': 'workspace:*' },
       peerDependencies: core,
       devDependencies: core,
     }),
@@ -52,14 +52,14 @@ const packages: readonly Package[] = [
     devDependencies: core,
   }),
   published('apps/node-cluster', {
-    dependencies: { ...core, '@smalti/raft': 'workspace:^', pino: 'catalog:' },
+    dependencies: { '@smalti/core': 'workspace:*', '@smalti/raft': 'workspace:*', pino: 'catalog:' },
   }),
   { folder: 'tooling/config', manifest: { name: '@smalti/config', private: true } },
 ];
 
 /** A small repository that obeys every rule. */
 const files: Readonly<Record<string, string>> = {
-  'packages/core/src/index.ts': `export { type Clock, term } from './term.ts';`,
+  'packages/core/src/index.ts': `export { type Clock, term as toTerm } from './term.ts';`,
   'packages/core/src/term.ts': `
     export interface Clock { setTimeout(work: () => void): void; now(): number }
     export const term = (clock: Clock) => clock.setTimeout(() => { new Date(clock.now()); });`,

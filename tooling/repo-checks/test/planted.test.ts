@@ -139,7 +139,7 @@ describe('packages', () => {
       ),
     );
     const elsewhere = {
-      'packages/core/src/index.ts': `export { term } from './term.ts';`,
+      'packages/core/src/index.ts': `export { term as toTerm } from './term.ts';`,
       'packages/core/src/term.ts': `export { term } from './index.ts';`,
     };
     expect(found(sampleRepo(elsewhere))).toEqual([expect.stringContaining('imports form a cycle')]);
@@ -250,7 +250,9 @@ describe('manifests', () => {
     ['keywords', { keywords: ['raft'] }],
     ['ws', { dependencies: { ws: '^8.0.0' } }],
     ['@smalti/core', { dependencies: { '@smalti/core': '^0.1.0' } }],
-    ['@smalti/core', { peerDependencies: {}, dependencies: { '@smalti/core': 'workspace:^' } }],
+    ['@smalti/core', { peerDependencies: {}, dependencies: { '@smalti/core': 'workspace:*' } }],
+    ['@smalti/core', { peerDependencies: { '@smalti/core': 'workspace:*' } }],
+    ['@smalti/wire', { dependencies: { '@smalti/wire': 'workspace:^' } }],
     ['@smalti/core', { devDependencies: {} }],
   ])('refuses a wrong %s: %j', (field, fields) => {
     const folder = 'packages/storage-memory';
@@ -258,6 +260,26 @@ describe('manifests', () => {
       expect.stringMatching(new RegExp(`^${manifests} \\| ${folder}/package.json: .*${field}`)),
     );
   });
+});
+
+it.each([
+  ['core/src/index.ts', `export { term } from './term.ts';`, 'term is not a public name'],
+  [
+    'core/src/deprecated.ts',
+    `/** @deprecated Internal. */ export { old } from './term.ts';`,
+    'old is not a public',
+  ],
+  ['raft/test/a.ts', `import { type Clock, old as other } from '@smalti/core';`, 'deprecated old'],
+  ['raft/src/a.ts', `export type { old } from '@smalti/core';`, 'deprecated old'],
+  ['raft/src/a.ts', `type Old = import('@smalti/core').old;`, 'deprecated old'],
+  ['raft/src/a.ts', `import '@smalti/core/internal';`, "core is 'workspace:^' and not 'workspace:*'"],
+  ['storage-wal/src/a.ts', `import '@smalti/core/internal';`, 'which a plugin may not'],
+])('guards the exports of core against %s with %s', (path, text, message) => {
+  const repository = sampleRepo({
+    'packages/core/src/deprecated.ts': `export { /** @deprecated Internal. */ old } from './term.ts';`,
+    [`packages/${path}`]: text,
+  });
+  expect(found(repository)).toContainEqual(expect.stringContaining(message));
 });
 
 it('finds a descriptor whose version differs from its package, but ignores examples', () => {

@@ -6,6 +6,7 @@ import { THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { checks } from '../src/all.ts';
 import { checkConsumer } from '../src/consumers.ts';
+import { checkCoreImports } from '../src/core-exports.ts';
 import { checkParts } from '../src/doc-parts.ts';
 import { checkExamples, examplesOf, readComments, readDocuments } from '../src/docs.ts';
 import { ADAPTERS, checkPublished, publishedPackages } from '../src/manifests.ts';
@@ -28,6 +29,10 @@ describe('this repository', () => {
       /^['"]@smalti\/core['"]: *(minor|major)/m.test(readFileSync(join(repositoryRoot, path), 'utf8')),
     );
     expect(beyondPatch).toEqual([]);
+  });
+
+  it('has no page that imports a deprecated name of core', () => {
+    expect(checkCoreImports(repository, readDocuments(repositoryRoot)).map(format)).toEqual([]);
   });
 
   it('has examples that compile, and in a thorough run also run if they are marked to', {

@@ -11,7 +11,8 @@ it('packages are published with versions and ranges that every package manager u
     const { dependencies, peerDependencies } = publicManifest(repository, each) as Manifest;
     return Object.values({ ...dependencies, ...peerDependencies });
   });
-  expect(ranges).toContain('^1.4.0');
+  const core = repository.packages.find(({ folder }) => folder === 'packages/core')?.manifest.version;
+  expect(ranges).toEqual(expect.arrayContaining(['^1.4.0', core, `^${core}`]));
   expect(ranges.filter((range) => !/^\^?\d+\.\d+\.\d+(-dev)?$/.test(range))).toEqual([]);
 });
 

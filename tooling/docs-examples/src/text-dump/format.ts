@@ -2,12 +2,11 @@ import {
   type Anchor,
   type AnyStateMachine,
   type ChunkName,
-  decodeRoot,
   fromHex,
   type SyncContext,
   toHex,
-  walkTree,
 } from '@smalti/core';
+import { decodeRoot, walkTree } from '@smalti/core/checkpoint';
 import { type AsyncSessionContext, importItems } from '@smalti/sync-kit';
 
 /** Yields a checkpoint as pages of text: a line with the root chunk, then a line `KEY VALUE` for each item, all in hex. */

@@ -40,6 +40,7 @@ export function publicManifest(
   const versions = new Map(packages.map((each) => [each.manifest.name, each.manifest.version]));
   const rangeOf = (name: string, range: string): string => {
     if (range.startsWith('catalog:')) return found(name, catalogs.get(range)?.get(name));
+    if (range === 'workspace:*') return found(name, versions.get(name));
     return range.startsWith('workspace:') ? `^${found(name, versions.get(name))}` : range;
   };
   const resolved = RANGES.flatMap((field) => {

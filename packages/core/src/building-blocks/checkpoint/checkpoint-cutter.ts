@@ -68,7 +68,7 @@ export interface CutCheckpoint {
  *
  * @example
  * ```ts
- * import type { CheckpointCutter, CutChunk } from '@smalti/core';
+ * import type { CheckpointCutter, CutChunk } from '@smalti/core/checkpoint';
  *
  * declare function put(chunks: readonly CutChunk[]): Promise<void>;
  * async function cut(cutter: CheckpointCutter): Promise<void> {

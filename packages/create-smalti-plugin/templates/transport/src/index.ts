@@ -9,12 +9,11 @@ import {
   type LinkEvents,
   type Refusal,
   Switchboard,
-  type SwitchboardParts,
   type Transport,
 } from '@smalti/core';
 
 /** The options of the transport: the platform's services (such as the clock and the logger), and the address to listen on. */
-export interface TcpOptions extends Omit<SwitchboardParts, 'limits' | 'connect'> {
+export interface TcpOptions extends Omit<ConstructorParameters<typeof Switchboard>[0], 'limits' | 'connect'> {
   /** The `host:port` at which peers reach this node. Port 0 picks a free port. */
   readonly listen: string;
   readonly limits?: Partial<BondLimits>;
