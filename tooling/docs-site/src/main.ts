@@ -11,6 +11,8 @@ const site = join(repositoryRoot, '.site');
 /** The pages as rewritten for the site. */
 const pages = join(site, 'pages');
 const out = join(site, 'html');
+/** The root of `core` without its deprecated names, which TypeDoc would show as current ones. */
+const coreRoot = join(site, 'core.d.ts');
 
 const packages = publishedPackages(readRepository()).filter(({ folder }) => folder.startsWith('packages/'));
 /** The declaration file and the import specifier of each entry point. */
@@ -18,9 +20,9 @@ const entries = new Map(
   packages.flatMap(({ folder, manifest }) =>
     Object.entries(manifest.exports ?? {}).flatMap(([entry, target]) => {
       const { types } = target as { types?: string };
-      return types === undefined
-        ? []
-        : [[join(repositoryRoot, folder, types), manifest.name + entry.slice(1)]];
+      if (types === undefined) return [];
+      const name = manifest.name + entry.slice(1);
+      return [[name === '@smalti/core' ? coreRoot : join(repositoryRoot, folder, types), name]];
     }),
   ),
 );
@@ -44,6 +46,11 @@ for (const path of documents) {
 for (const { path, text, children } of sections)
   writeFileSync(join(pages, path), sitePage(path, text, places, children));
 for (const path of pictures) cpSync(join(repositoryRoot, path), join(pages, path));
+const coreExports = readFileSync(join(repositoryRoot, 'packages/core/dist/index.d.ts'), 'utf8');
+writeFileSync(
+  coreRoot,
+  coreExports.replace(/^export \*.*/m, '').replaceAll("'./", "'../packages/core/dist/"),
+);
 // Use separate compiler settings. With the packages' own settings, the reference generator would look for source files.
 const settings = {
   compilerOptions: { module: 'nodenext', skipLibCheck: true, types: [] },
