@@ -1,4 +1,5 @@
-import { prependHeader, SmaltiError, type SyncContext } from '@smalti/core';
+import { SmaltiError, type SyncContext } from '@smalti/core';
+import { prependHeader } from '@smalti/core/internal';
 import type { ChildMessage, Machine } from './child.ts';
 
 /** The context members that sync sessions and sync providers have in common. The outer context is the one that auto-sync itself receives. */

@@ -1,14 +1,5 @@
-import {
-  type AnyStateMachine,
-  type Codec,
-  checkedCodec,
-  isThenable,
-  type Logger,
-  prependHeader,
-  type Settled,
-  type StateSync,
-  synchronous,
-} from '@smalti/core';
+import type { AnyStateMachine, Codec, Logger, Settled, StateSync } from '@smalti/core';
+import { checkedCodec, isThenable, prependHeader, synchronous } from '@smalti/core/internal';
 
 /** A child strategy, with any message and machine types. */
 // biome-ignore lint/suspicious/noExplicitAny: contexts and messages go through to the strategy's own types

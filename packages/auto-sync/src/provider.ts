@@ -1,15 +1,15 @@
-import {
-  type Cursor,
-  type Index,
-  type PeerId,
-  type ProviderPoll,
-  type Settled,
-  type Snapshot,
-  type SyncContext,
-  type SyncProvider,
-  type SyncProviderContext,
-  wrongResult,
+import type {
+  Cursor,
+  Index,
+  PeerId,
+  ProviderPoll,
+  Settled,
+  Snapshot,
+  SyncContext,
+  SyncProvider,
+  SyncProviderContext,
 } from '@smalti/core';
+import { wrongResult } from '@smalti/core/internal';
 import { type AnyStrategy, atOnce, type ChildMessage, type Machine, warnOfFailure } from './child.ts';
 import { childContext, tagOf } from './child-context.ts';
 

@@ -10,8 +10,8 @@ import {
   type SyncCost,
   type SyncSession,
   type SyncSessionContext,
-  wrongResult,
 } from '@smalti/core';
+import { wrongResult } from '@smalti/core/internal';
 import {
   type AnyStrategy,
   atOnce,

@@ -3,14 +3,13 @@ import {
   cursor,
   type Entry,
   EntryKind,
-  encodeMarker,
-  encodeOutcome,
-  Framer,
   type Index,
   textCodec,
   toIndex,
   toTerm,
 } from '@smalti/core';
+import { encodeMarker, encodeOutcome } from '@smalti/core/checkpoint';
+import { Framer } from '@smalti/core/internal';
 import { nodeCompressor } from '@smalti/platform-node';
 import { Simulation } from '@smalti/simulator';
 import type { MemoryArchive } from '@smalti/storage-memory';

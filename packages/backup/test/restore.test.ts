@@ -1,15 +1,5 @@
-import {
-  type CheckpointRoot,
-  cursor,
-  encodeRoot,
-  nameOfChunk,
-  type SnapshotStore,
-  toClusterId,
-  toGroupId,
-  toIncarnation,
-  toPeerId,
-  verifyCheckpoint,
-} from '@smalti/core';
+import { cursor, type SnapshotStore, toClusterId, toGroupId, toIncarnation, toPeerId } from '@smalti/core';
+import { type CheckpointRoot, encodeRoot, nameOfChunk, verifyCheckpoint } from '@smalti/core/checkpoint';
 import { SimRandom, Simulation } from '@smalti/simulator';
 import { openChunks } from '@smalti/storage-chunks';
 import { MemorySnapshotStore } from '@smalti/storage-memory';

@@ -1,16 +1,18 @@
 import {
-  CheckpointCutter,
-  type CheckpointFormat,
-  type CheckpointHeader,
   type ChunkName,
   cursor,
-  itemSource,
   type Manifest,
   type SnapshotItem,
   textCodec,
   toClusterId,
   toGroupId,
 } from '@smalti/core';
+import {
+  CheckpointCutter,
+  type CheckpointFormat,
+  type CheckpointHeader,
+  itemSource,
+} from '@smalti/core/checkpoint';
 import { nodeHasher } from '@smalti/platform-node';
 import { SimRandom } from '@smalti/simulator';
 import { type ByteSource, type ChunkSource, writeBackup } from '../src/index.ts';

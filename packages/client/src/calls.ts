@@ -1,15 +1,7 @@
 import { type CallOptions, continuous, Notifier } from '@smalti/collections/backend';
-import {
-  abortedError,
-  type Clock,
-  DEFAULT_CALL_TIMEOUT_MS,
-  InFlightMap,
-  type Outcome,
-  onAbort,
-  SESSION_IDLE_MS,
-  SmaltiError,
-  type Timer,
-} from '@smalti/core';
+import { type Clock, type Outcome, onAbort, SmaltiError, type Timer } from '@smalti/core';
+import { SESSION_IDLE_MS } from '@smalti/core/client-session';
+import { abortedError, DEFAULT_CALL_TIMEOUT_MS, InFlightMap } from '@smalti/core/internal';
 import { Fifo, type KvCommand, type KvQuery, overlaps } from '@smalti/keyspace/wire';
 import type { Link } from './link.ts';
 import { type Answer, errorOf, type OutgoingRequest, type Reply } from './protocol/frames.ts';

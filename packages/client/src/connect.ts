@@ -1,5 +1,6 @@
 import { badOption, CALL_OPTIONS, type CallOptions, readOptions } from '@smalti/collections/backend';
-import { type OptionNames, SmaltiError, synchronous, wrongResult } from '@smalti/core';
+import { type OptionNames, SmaltiError } from '@smalti/core';
+import { synchronous, wrongResult } from '@smalti/core/internal';
 import type { MachineDefinition } from '@smalti/machine';
 import { Connection } from './connection.ts';
 import { hostPlatform } from './host/host-platform.ts';

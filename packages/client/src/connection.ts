@@ -1,5 +1,6 @@
 import { type CallOptions, continuous, Notifier, type ReadConsistency } from '@smalti/collections/backend';
-import { abortedError, DEFAULT_CALL_TIMEOUT_MS, onAbort, SmaltiError } from '@smalti/core';
+import { onAbort, SmaltiError } from '@smalti/core';
+import { abortedError, DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
 import { type Answered, type CallSpec, Calls } from './calls.ts';
 import { StatusReporter } from './connection-status.ts';
 import { Link, type LinkOptions, type LivenessTimeouts } from './link.ts';

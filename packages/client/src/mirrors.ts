@@ -7,7 +7,8 @@ import {
   Notifier,
   toText,
 } from '@smalti/collections/backend';
-import { abortedError, type Clock, DEFAULT_CALL_TIMEOUT_MS, onAbort, SmaltiError } from '@smalti/core';
+import { type Clock, onAbort, SmaltiError } from '@smalti/core';
+import { abortedError, DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
 import { Fifo, type KvQuery, type KvResult, type MirroredQuery, mirrorTypeOf } from '@smalti/keyspace/wire';
 import { defaultDeadline } from './calls.ts';
 import { RemoteFeed, type Subscriptions } from './subscriptions.ts';

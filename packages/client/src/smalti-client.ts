@@ -10,8 +10,8 @@ import {
   type ReadOptions,
   readOptions,
 } from '@smalti/collections/backend';
-import { type Codec, checkedCodec, onAbort, SmaltiError } from '@smalti/core';
-import { givenInputOf } from '@smalti/core/internal';
+import { type Codec, onAbort, SmaltiError } from '@smalti/core';
+import { checkedCodec, givenInputOf } from '@smalti/core/internal';
 import type { CallsOf, MachineCommand, MachineDefinition, MachineQuery } from '@smalti/machine';
 import type { Connection } from './connection.ts';
 import type { ConnectionListener, ConnectionStatus } from './connection-status.ts';

@@ -1,6 +1,7 @@
 import { getEventListeners } from 'node:events';
 import { expect, it, vi } from 'vitest';
-import { abortedError, onAbort, SmaltiError } from '../src/index.ts';
+import { onAbort, SmaltiError } from '../src/index.ts';
+import { abortedError } from '../src/internal.ts';
 
 it('calls a listener once, with the reason of the first signal, and leaves no event listener', () => {
   const [first, second] = [new AbortController(), new AbortController()];

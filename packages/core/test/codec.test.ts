@@ -5,16 +5,14 @@ import {
   ByteReader,
   ByteWriter,
   DecodeError,
-  decodeTrusted,
   fromHex,
   jsonCodec,
   ownBytes,
-  ownPieces,
-  prependHeader,
   reusedWriter,
   textCodec,
   toHex,
 } from '../src/index.ts';
+import { decodeTrusted, ownPieces, prependHeader } from '../src/internal.ts';
 
 const safe = fc.integer({ min: 0, max: Number.MAX_SAFE_INTEGER });
 

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { decodeConfiguration, encodeConfiguration, fromHex, toHex } from '../src/index.ts';
+import { fromHex, toHex } from '../src/index.ts';
+import { decodeConfiguration, encodeConfiguration } from '../src/internal.ts';
 
 const INCARNATION = '0'.repeat(32);
 /** One voter, `a`, as releases 0.1.0 and 0.2.0 store it. */

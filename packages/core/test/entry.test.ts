@@ -1,31 +1,35 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
-  ByteWriter,
-  type ClusterId,
-  type CommandEnvelope,
-  DecodeError,
-  decodeEnvelope,
-  type EntryDraft,
-  EntryKind,
-  encodeEnvelope,
-  FRAME_HEADER_BYTES,
-  Framer,
-  fromHex,
-  isKnownKind,
-  joinFrames,
-  MAX_ENVELOPE_BYTES,
-  MAX_PAYLOAD_BYTES,
-  MAX_RUN_PARTS,
-  payloadOf,
-  readFrames,
   sessionKeyAt,
   sessionKeyOf,
   toClientSessionId,
+} from '../src/building-blocks/client-session/index.ts';
+import {
+  ByteWriter,
+  type ClusterId,
+  DecodeError,
+  EntryKind,
+  fromHex,
+  joinFrames,
+  payloadOf,
+  readFrames,
   toHex,
   toIndex,
   toTerm,
 } from '../src/index.ts';
+import {
+  type CommandEnvelope,
+  decodeEnvelope,
+  type EntryDraft,
+  encodeEnvelope,
+  FRAME_HEADER_BYTES,
+  Framer,
+  isKnownKind,
+  MAX_ENVELOPE_BYTES,
+  MAX_PAYLOAD_BYTES,
+  MAX_RUN_PARTS,
+} from '../src/internal.ts';
 import { nodeHasher } from './node-hasher.ts';
 
 const CLUSTER = '000102030405060708090a0b0c0d0e0f' as ClusterId;

@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest';
+import { DamagedChunk } from '../src/building-blocks/checkpoint/index.ts';
 import {
-  DamagedChunk,
   DamagedPart,
   DecodeError,
   DiskError,

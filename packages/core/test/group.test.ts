@@ -3,6 +3,14 @@ import { describe, expect, it } from 'vitest';
 import {
   type Configuration,
   DecodeError,
+  type Member,
+  toClusterId,
+  toGroupId,
+  toIncarnation,
+  toNetworkId,
+  toPeerId,
+} from '../src/index.ts';
+import {
   decodeConfiguration,
   decodeGenesis,
   deriveGroupId,
@@ -10,16 +18,10 @@ import {
   encodeGenesis,
   type GroupIdInputs,
   keyOf,
-  type Member,
   memberId,
   memberIncarnation,
   membersOf,
-  toClusterId,
-  toGroupId,
-  toIncarnation,
-  toNetworkId,
-  toPeerId,
-} from '../src/index.ts';
+} from '../src/internal.ts';
 import { nodeHasher } from './node-hasher.ts';
 
 const member = (n: number): Member => ({

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { InFlightMap } from '../src/index.ts';
+import { InFlightMap } from '../src/internal.ts';
 
 it('keeps its entries in the order of insertion through many copies', () => {
   const [map, model] = [new InFlightMap<number, string>(), new Map<number, string>()];

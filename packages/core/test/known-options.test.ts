@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { checkOptions, type OptionNames } from '../src/index.ts';
+import type { OptionNames } from '../src/index.ts';
+import { checkOptions } from '../src/internal.ts';
 
 interface Options {
   readonly peers?: readonly string[];

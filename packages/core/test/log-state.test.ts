@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { cursor, LogState } from '../src/index.ts';
+import { LogState } from '../src/building-blocks/storage/index.ts';
+import { cursor } from '../src/index.ts';
 
 it('a fully compacted log ends at its base, even if the base was set directly', () => {
   const state = new LogState();

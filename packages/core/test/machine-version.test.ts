@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { DecodeError, decodeMachineVersion, encodeMachineVersion, versionsOf } from '../src/index.ts';
+import { DecodeError } from '../src/index.ts';
+import { decodeMachineVersion, encodeMachineVersion, versionsOf } from '../src/internal.ts';
 
 describe('machine versions', () => {
   it('default to version 1 only', () => {

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { checkDescriptor, noopMachine, type PluginDescriptor, PluginMismatch } from '../src/index.ts';
+import { noopMachine, type PluginDescriptor, PluginMismatch } from '../src/index.ts';
+import { checkDescriptor } from '../src/internal.ts';
 
 const plugin: PluginDescriptor = {
   name: 'smalti-storage-tape',

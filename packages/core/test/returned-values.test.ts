@@ -1,6 +1,7 @@
 import { runInNewContext } from 'node:vm';
 import { describe, expect, it } from 'vitest';
-import { checkedCodec, isBytes, synchronous, textCodec } from '../src/index.ts';
+import { textCodec } from '../src/index.ts';
+import { checkedCodec, isBytes, synchronous } from '../src/internal.ts';
 
 describe('the checks of returned values', () => {
   it('accept bytes of another realm, and no other view', () => {

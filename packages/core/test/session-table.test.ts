@@ -1,30 +1,25 @@
 import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
-import { OpenSession } from '../src/building-blocks/client-session/open-session.ts';
 import {
   decodeResults,
   encodeResults,
-  type Index,
-  jsonCodec,
   MAX_REPLY_BYTES,
   MAX_SESSION_REPLY_BYTES,
   MAX_SESSIONS,
   REPLY_OVERHEAD,
-  RejectCommand,
   SESSION_IDLE_MS,
   SESSION_STEP_MS,
   type SessionKey,
   SessionTable,
   SessionTableReader,
   type SessionVerdict,
-  type SnapshotItem,
   sessionIdOf,
   sessionKeyOf,
-  type Term,
   toClientSessionId,
-  toHex,
   UNWRITTEN_RESULTS,
-} from '../src/index.ts';
+} from '../src/building-blocks/client-session/index.ts';
+import { OpenSession } from '../src/building-blocks/client-session/open-session.ts';
+import { type Index, jsonCodec, RejectCommand, type SnapshotItem, type Term, toHex } from '../src/index.ts';
 
 function keyOf(n: number): SessionKey {
   return sessionKeyOf(toClientSessionId(n.toString(16).padStart(32, '0')));

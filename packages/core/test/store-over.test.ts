@@ -11,7 +11,6 @@ import {
   DiskError,
   type Entry,
   EntryKind,
-  Framer,
   type GroupLog,
   type Index,
   type LogStore,
@@ -25,6 +24,7 @@ import {
   toGroupId,
   toPeerId,
 } from '../src/index.ts';
+import { Framer } from '../src/internal.ts';
 import { nodeHasher } from './node-hasher.ts';
 
 const GROUP = toGroupId('ab'.repeat(32));

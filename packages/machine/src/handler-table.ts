@@ -1,4 +1,5 @@
-import { isOptionsObject, SmaltiError, versionsOf } from '@smalti/core';
+import { SmaltiError } from '@smalti/core';
+import { isOptionsObject, versionsOf } from '@smalti/core/internal';
 import type { CommandContext, InputSchema, MachineDeclaration } from './types.ts';
 
 export type Handler = (state: object, input: unknown, context?: CommandContext) => unknown;

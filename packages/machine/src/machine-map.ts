@@ -1,4 +1,4 @@
-import { isOptionsObject } from '@smalti/core';
+import { isOptionsObject } from '@smalti/core/internal';
 import { binaryToBytes, decodeText, encodeText, stringOf } from './binary-string.ts';
 import { PagedState } from './paged-state.ts';
 import type { Store } from './store.ts';

@@ -1,17 +1,19 @@
 import { often } from '@smalti/config/thorough';
 import {
   type ApplyContext,
-  CheckpointCutter,
-  type CheckpointHeader,
-  CheckpointViews,
   type ChunkName,
   cursor,
-  type ItemSource,
-  itemSource,
   type Snapshot,
   type SnapshotItem,
   textCodec,
 } from '@smalti/core';
+import {
+  CheckpointCutter,
+  type CheckpointHeader,
+  type ItemSource,
+  itemSource,
+} from '@smalti/core/checkpoint';
+import { CheckpointViews } from '@smalti/core/internal';
 import { simHasher } from '@smalti/simulator';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';

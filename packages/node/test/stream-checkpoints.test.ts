@@ -1,4 +1,5 @@
-import { CheckpointCutter, cursor, toClusterId, toGroupId } from '@smalti/core';
+import { cursor, toClusterId, toGroupId } from '@smalti/core';
+import { CheckpointCutter } from '@smalti/core/checkpoint';
 import { type KvCommand, KvMachine, streamId } from '@smalti/keyspace';
 import { nodeHasher } from '@smalti/platform-node';
 import { expect, it } from 'vitest';

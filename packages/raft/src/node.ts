@@ -1,11 +1,6 @@
 import {
   type AnyStateMachine,
   type BootNonce,
-  CheckedMachine,
-  checkDescriptor,
-  checkedLogStore,
-  checkedSnapshotStore,
-  checkedTransport,
   type GroupId,
   type GroupLog,
   type Incarnation,
@@ -14,7 +9,14 @@ import {
   SmaltiError,
   toHex,
 } from '@smalti/core';
-import { diagnosticsOf } from '@smalti/core/internal';
+import {
+  CheckedMachine,
+  checkDescriptor,
+  checkedLogStore,
+  checkedSnapshotStore,
+  checkedTransport,
+  diagnosticsOf,
+} from '@smalti/core/internal';
 import {
   type CheckedCheckpoints,
   type CheckpointOwner,

@@ -1,7 +1,5 @@
 /** A node whose stores, transport or hooks depart from their contracts. Any uncaught error fails the run. */
 import {
-  checkedLogStore,
-  checkedSnapshotStore,
   type GroupLog,
   SmaltiError,
   silentLogger,
@@ -10,6 +8,7 @@ import {
   toNetworkId,
   toPeerId,
 } from '@smalti/core';
+import { checkedLogStore, checkedSnapshotStore } from '@smalti/core/internal';
 import { Simulation } from '@smalti/simulator';
 import { MemorySnapshotStore, memoryStore } from '@smalti/storage-memory';
 import { describe, expect, it, vi } from 'vitest';

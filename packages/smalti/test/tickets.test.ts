@@ -7,7 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freeAddresses } from '@smalti/config/free-port';
 import { THOROUGH } from '@smalti/config/thorough';
-import { type ClientSessionId, silentLogger } from '@smalti/core';
+import { silentLogger } from '@smalti/core';
+import type { ClientSessionId } from '@smalti/core/client-session';
 import { HTTP_ROUTES } from '@smalti/server/reference';
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import {

@@ -1,18 +1,20 @@
 import {
   type Anchor,
-  type CheckpointRoot,
   type ChunkName,
-  ChunkPlan,
-  DamagedChunk,
   type Hasher,
-  isNameOf,
-  MAX_ROOT_BYTES,
-  type PlanBytes,
-  SEGMENT_BOUNDS,
   SmaltiError,
   type SnapshotLease,
   type SnapshotWriter,
 } from '@smalti/core';
+import {
+  type CheckpointRoot,
+  ChunkPlan,
+  DamagedChunk,
+  isNameOf,
+  MAX_ROOT_BYTES,
+  type PlanBytes,
+  SEGMENT_BOUNDS,
+} from '@smalti/core/checkpoint';
 import type { SessionContext } from './context.ts';
 import type { Settings } from './options.ts';
 import { WantedChunks } from './wanted-chunks.ts';

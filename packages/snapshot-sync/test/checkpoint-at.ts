@@ -1,13 +1,5 @@
-import {
-  CheckpointCutter,
-  type ChunkName,
-  type Cursor,
-  DEFAULT_CHECKPOINT_FORMAT,
-  type Entry,
-  itemSource,
-  type Manifest,
-  textCodec,
-} from '@smalti/core';
+import { type ChunkName, type Cursor, type Entry, type Manifest, textCodec } from '@smalti/core';
+import { CheckpointCutter, DEFAULT_CHECKPOINT_FORMAT, itemSource } from '@smalti/core/checkpoint';
 import { SimRandom, simHasher } from '@smalti/simulator';
 import { cluster, group } from '@smalti/sync-harness';
 

@@ -1,15 +1,14 @@
 import {
   type Anchor,
   type ChunkName,
-  DamagedChunk,
   invariant,
   NO_HARD_STATE,
   SmaltiError,
   type SnapshotLease,
   type SnapshotWriter,
   type StoreCallback,
-  verifyCheckpoint,
 } from '@smalti/core';
+import { DamagedChunk, verifyCheckpoint } from '@smalti/core/checkpoint';
 import { simHasher } from '@smalti/simulator';
 import type { MemorySnapshotStore } from '@smalti/storage-memory';
 import { BenchJoiner } from '@smalti/sync-harness';

@@ -1,4 +1,5 @@
-import { backoffMs, type ChunkName, isNameOf } from '@smalti/core';
+import { backoffMs, type ChunkName } from '@smalti/core';
+import { isNameOf } from '@smalti/core/checkpoint';
 import { call, run, type Steps, TimeSlice, yieldToForeground } from '@smalti/core/steps';
 import type { ChunkIndex, Row } from './chunk-index.ts';
 import { closed } from './errors.ts';

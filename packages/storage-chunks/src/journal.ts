@@ -1,12 +1,5 @@
-import {
-  type ChunkName,
-  DiskError,
-  isCachedAsVerified,
-  isNameOf,
-  nameOfChunk,
-  type SmaltiError,
-  type StoreCallback,
-} from '@smalti/core';
+import { type ChunkName, DiskError, type SmaltiError, type StoreCallback } from '@smalti/core';
+import { isCachedAsVerified, isNameOf, nameOfChunk } from '@smalti/core/checkpoint';
 import { run, type Steps, TimeSlice } from '@smalti/core/steps';
 import type { ChunkIndex } from './chunk-index.ts';
 import { closed, failed, full, isFull, misnamed } from './errors.ts';

@@ -1,4 +1,5 @@
-import { type ChunkName, DiskError, type Index, type Manifest, nameOfChunk } from '@smalti/core';
+import { type ChunkName, DiskError, type Index, type Manifest } from '@smalti/core';
+import { nameOfChunk } from '@smalti/core/checkpoint';
 import { list, open, read, readFile, type Steps, size, unlink } from '@smalti/core/steps';
 import type { ChunkIndex } from './chunk-index.ts';
 import type { Environment } from './files/environment.ts';

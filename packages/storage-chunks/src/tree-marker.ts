@@ -1,4 +1,5 @@
-import { type ChunkName, DamagedChunk, reach } from '@smalti/core';
+import type { ChunkName } from '@smalti/core';
+import { DamagedChunk, reach } from '@smalti/core/checkpoint';
 import { type Steps, TimeSlice } from '@smalti/core/steps';
 import type { ChunkIndex, Row } from './chunk-index.ts';
 import { type Environment, TURN_MS } from './files/environment.ts';

@@ -1,4 +1,5 @@
-import { type ChunkName, toChunkName } from '@smalti/core';
+import type { ChunkName } from '@smalti/core';
+import { toChunkName } from '@smalti/core/checkpoint';
 import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { ChunkTable, type Row } from '../src/chunk-table.ts';

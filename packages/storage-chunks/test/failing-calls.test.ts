@@ -3,12 +3,12 @@ import { often, THOROUGH } from '@smalti/config/thorough';
 import {
   type ChunkName,
   type DiskErrorCode,
-  nameOfChunk,
   SmaltiError,
   type SnapshotStore,
   type StoreCallback,
   textCodec,
 } from '@smalti/core';
+import { nameOfChunk } from '@smalti/core/checkpoint';
 import { nodeHasher } from '@smalti/platform-node';
 import { type CrashChoice, type DiskOperation, SimRandom } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';

@@ -1,12 +1,6 @@
 import { often } from '@smalti/config/thorough';
-import {
-  type ChunkName,
-  type DiskFile,
-  nameOfChunk,
-  SmaltiError,
-  type SnapshotStore,
-  textCodec,
-} from '@smalti/core';
+import { type ChunkName, type DiskFile, SmaltiError, type SnapshotStore, textCodec } from '@smalti/core';
+import { nameOfChunk } from '@smalti/core/checkpoint';
 import { nodeHasher } from '@smalti/platform-node';
 import { type CrashChoice, SimRandom } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';

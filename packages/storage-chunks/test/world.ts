@@ -1,10 +1,8 @@
 import {
-  CheckpointCutter,
   type ChunkName,
   cursor,
   type Disk,
   type DiskFile,
-  itemSource,
   type Manifest,
   type Meter,
   type SnapshotItem,
@@ -16,6 +14,7 @@ import {
   toIncarnation,
   toPeerId,
 } from '@smalti/core';
+import { CheckpointCutter, itemSource } from '@smalti/core/checkpoint';
 import { nodeHasher } from '@smalti/platform-node';
 import { type SimNode, type SimPorts, SimRandom, Simulation } from '@smalti/simulator';
 import { type ChunksOptions, type ChunksOwner, openChunks } from '../src/index.ts';

@@ -1,4 +1,5 @@
-import type { GroupId, LogState, StoreIdentity } from '@smalti/core';
+import type { GroupId, StoreIdentity } from '@smalti/core';
+import type { LogState } from '@smalti/core/storage';
 
 /**
  * The contents of a memory store. This object takes the place of a data directory. To test a restart, pass it to the node's next store.

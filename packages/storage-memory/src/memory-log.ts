@@ -5,13 +5,13 @@ import {
   type GroupLog,
   type HardState,
   type Index,
-  type LogState,
   type LogWrite,
   SmaltiError,
   type StoreCallback,
   type Term,
   type TermStart,
 } from '@smalti/core';
+import type { LogState } from '@smalti/core/storage';
 
 /** The services that a log receives from its store. */
 export interface LogHost {

@@ -2,12 +2,9 @@ import {
   type ChunkName,
   type Clock,
   type Cursor,
-  DamagedChunk,
   type Hasher,
   type Manifest,
-  nameOfChunk,
   type PluginDescriptor,
-  reach,
   type Scheduler,
   SmaltiError,
   type SnapshotLease,
@@ -16,6 +13,7 @@ import {
   sameCursor,
   showCursor,
 } from '@smalti/core';
+import { DamagedChunk, nameOfChunk, reach } from '@smalti/core/checkpoint';
 import { WriteQueue } from './write-queue.ts';
 
 /** The contents of a memory snapshot store. This object takes the place of a checkpoint directory. */

@@ -1,7 +1,6 @@
 import {
   type GroupId,
   type GroupLog,
-  LogState,
   type LogStore,
   type NodeRecord,
   type PeerId,
@@ -14,6 +13,7 @@ import {
   toHex,
   toIncarnation,
 } from '@smalti/core';
+import { LogState } from '@smalti/core/storage';
 import type { MemoryData } from './memory-data.ts';
 import { type LogHost, MemoryLog } from './memory-log.ts';
 import { WriteQueue } from './write-queue.ts';

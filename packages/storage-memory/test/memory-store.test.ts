@@ -1,6 +1,5 @@
 import {
   EntryKind,
-  Framer,
   type GroupLog,
   type Index,
   type Term,
@@ -8,6 +7,7 @@ import {
   toGroupId,
   toPeerId,
 } from '@smalti/core';
+import { Framer } from '@smalti/core/internal';
 import { Simulation, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { type MemoryData, type MemoryStore, memoryStore } from '../src/index.ts';

@@ -1,6 +1,5 @@
 import {
   EntryKind,
-  Framer,
   type GroupLog,
   type Index,
   type LogStore,
@@ -10,6 +9,7 @@ import {
   toGroupId,
   toPeerId,
 } from '@smalti/core';
+import { Framer } from '@smalti/core/internal';
 import { nodeHasher, nodePlatform } from '@smalti/platform-node';
 import { openSqlite } from '../src/index.ts';
 

@@ -8,7 +8,6 @@ import { join } from 'node:path';
 import {
   type Entry,
   EntryKind,
-  Framer,
   type GroupLog,
   type Index,
   type StoreCallback,
@@ -17,6 +16,7 @@ import {
   toGroupId,
   toPeerId,
 } from '@smalti/core';
+import { Framer } from '@smalti/core/internal';
 import { nodePlatform, openDisk } from '@smalti/platform-node';
 import { openWal } from '@smalti/storage-wal';
 

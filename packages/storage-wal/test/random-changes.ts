@@ -2,13 +2,13 @@ import {
   cursor,
   type Entry,
   EntryKind,
-  Framer,
   type HardState,
   type Index,
   type MemberKey,
   type Term,
   toClusterId,
 } from '@smalti/core';
+import { Framer } from '@smalti/core/internal';
 import { type SimRandom, simHasher } from '@smalti/simulator';
 import { type Change, type Content, lastOf } from './model.ts';
 

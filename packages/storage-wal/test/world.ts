@@ -3,7 +3,6 @@ import {
   cursor,
   type Entry,
   EntryKind,
-  Framer,
   type GroupId,
   type GroupLog,
   type HardState,
@@ -19,6 +18,7 @@ import {
   toGroupId,
   toPeerId,
 } from '@smalti/core';
+import { Framer } from '@smalti/core/internal';
 import { type SimNode, Simulation, simHasher } from '@smalti/simulator';
 import { expect } from 'vitest';
 import { openWal, type WalOptions } from '../src/index.ts';

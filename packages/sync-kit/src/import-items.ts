@@ -1,19 +1,21 @@
 import {
   type Anchor,
   type AnyStateMachine,
-  type CheckpointRoot,
   type ChunkName,
   compareBytes,
-  DamagedChunk,
-  openRoot,
-  type Section,
   SmaltiError,
   type SnapshotItem,
   type SnapshotWriter,
   showCursor,
-  TreeBuilder,
   toHex,
 } from '@smalti/core';
+import {
+  type CheckpointRoot,
+  DamagedChunk,
+  openRoot,
+  type Section,
+  TreeBuilder,
+} from '@smalti/core/checkpoint';
 import { type AsyncSessionContext, lastReports, Promises } from './async-context.ts';
 
 /** A section's name and its items, in ascending order of their keys' bytes. An item's bytes may be reused for the next item. */

@@ -4,12 +4,9 @@ import { crc32 } from 'node:zlib';
 import {
   type Anchor,
   type AnyStateMachine,
-  CheckpointCutter,
   type ChunkName,
   cursor,
-  DEFAULT_CHECKPOINT_FORMAT,
   type Hasher,
-  itemSource,
   SmaltiError,
   type SnapshotItem,
   type StoreCallback,
@@ -19,6 +16,7 @@ import {
   toClusterId,
   toGroupId,
 } from '@smalti/core';
+import { CheckpointCutter, DEFAULT_CHECKPOINT_FORMAT, itemSource } from '@smalti/core/checkpoint';
 import { describe, expect, it } from 'vitest';
 import { type AsyncSessionContext, asyncSession, type ImportedSection, importItems } from '../src/index.ts';
 

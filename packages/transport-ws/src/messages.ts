@@ -1,4 +1,5 @@
-import { ByteReader, ByteWriter, DecodeError, type Refusal, readRefusal, writeRefusal } from '@smalti/core';
+import { ByteReader, ByteWriter, DecodeError, type Refusal } from '@smalti/core';
+import { readRefusal, writeRefusal } from '@smalti/core/transport';
 
 /**
  * The kind of a link's WebSocket message, stored in its first byte. The numbers are part of the wire format. The small frames of one

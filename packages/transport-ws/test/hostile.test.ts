@@ -1,5 +1,5 @@
 import { connect } from 'node:net';
-import { type HandshakeMessage, Opener } from '@smalti/core';
+import { type HandshakeMessage, Opener } from '@smalti/core/transport';
 import { nodeHasher, nodeRandom } from '@smalti/platform-node';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { WebSocketServer } from 'ws';

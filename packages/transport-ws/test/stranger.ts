@@ -1,5 +1,10 @@
 import { connect, type Socket } from 'node:net';
-import { decodeHandshake, encodeHandshake, type HandshakeMessage, REFUSAL_CODES } from '@smalti/core';
+import {
+  decodeHandshake,
+  encodeHandshake,
+  type HandshakeMessage,
+  REFUSAL_CODES,
+} from '@smalti/core/transport';
 import { onTestFinished } from 'vitest';
 import { WebSocket } from 'ws';
 import { happened, type Node, until } from './node.ts';

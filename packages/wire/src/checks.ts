@@ -1,4 +1,5 @@
-import { DecodeError, MAX_MEMBERS } from '@smalti/core';
+import { DecodeError } from '@smalti/core';
+import { MAX_MEMBERS } from '@smalti/core/internal';
 import type { smalti } from './generated/messages.js';
 import {
   MAX_ADDRESSES,

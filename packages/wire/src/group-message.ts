@@ -1,4 +1,5 @@
-import { ByteWriter, DecodeError, hasHeadroom, prependHeader, reusedWriter } from '@smalti/core';
+import { ByteWriter, DecodeError, reusedWriter } from '@smalti/core';
+import { hasHeadroom, prependHeader } from '@smalti/core/internal';
 import protobuf from 'protobufjs/minimal.js';
 import { checkMessage, type Decoded, type Field } from './checks.ts';
 import { smalti } from './generated/messages.js';

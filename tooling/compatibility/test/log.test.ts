@@ -1,7 +1,8 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Framer, type GroupLog, type Index, type LogStore, type Term, toClusterId } from '@smalti/core';
+import { type GroupLog, type Index, type LogStore, type Term, toClusterId } from '@smalti/core';
+import { Framer } from '@smalti/core/internal';
 import { nodeHasher } from '@smalti/platform-node';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { RECORD, SEGMENT_BYTES, STORES, type StoragePackages } from '../src/keep-log.ts';

@@ -1,11 +1,6 @@
 import { promisify } from 'node:util';
-import {
-  type CompressionCodec,
-  type Compressor,
-  decodeHandshake,
-  encodeHandshake,
-  type HandshakeMessage,
-} from '@smalti/core';
+import type { CompressionCodec, Compressor } from '@smalti/core';
+import { decodeHandshake, encodeHandshake, type HandshakeMessage } from '@smalti/core/transport';
 import { nodePlatform } from '@smalti/platform-node';
 import {
   decodeGroupMessage,

@@ -2,14 +2,8 @@ import { mkdirSync, readdirSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import {
-  nameOfChunk,
-  type SnapshotStore,
-  silentLogger,
-  toGroupId,
-  toIncarnation,
-  toPeerId,
-} from '@smalti/core';
+import { type SnapshotStore, silentLogger, toGroupId, toIncarnation, toPeerId } from '@smalti/core';
+import { nameOfChunk } from '@smalti/core/checkpoint';
 import { nodeHasher, nodePlatform, openDisk } from '@smalti/platform-node';
 import { openChunks } from '@smalti/storage-chunks';
 import { expect, it, vi } from 'vitest';

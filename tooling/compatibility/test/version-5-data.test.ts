@@ -1,5 +1,6 @@
 import { join } from 'node:path';
-import { decodeEnvelope, EntryKind, payloadOf, readFrames, toPeerId } from '@smalti/core';
+import { EntryKind, payloadOf, readFrames, toPeerId } from '@smalti/core';
+import { decodeEnvelope } from '@smalti/core/internal';
 import { isQueryOpcode, kvCommands, operations } from '@smalti/keyspace';
 import { nodePlatform, openDisk } from '@smalti/platform-node';
 import { openWal } from '@smalti/storage-wal';

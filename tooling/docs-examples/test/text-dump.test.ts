@@ -3,16 +3,14 @@ import { THOROUGH } from '@smalti/config/thorough';
 import {
   type Anchor,
   type AnyStateMachine,
-  CheckpointCutter,
   type ChunkName,
   cursor,
-  decodeRoot,
   fromHex,
-  itemSource,
   SmaltiError,
   type SyncContext,
   silentLogger,
 } from '@smalti/core';
+import { CheckpointCutter, decodeRoot, itemSource } from '@smalti/core/checkpoint';
 import { asyncSession, importItems } from '@smalti/sync-kit';
 import { testCluster } from 'smalti/testing';
 import { describe, expect, it } from 'vitest';

@@ -1,16 +1,12 @@
 import { writeFileSync } from 'node:fs';
 import { writeBackup } from '@smalti/backup';
+import { type ChunkName, cursor, textCodec, toClusterId, toGroupId } from '@smalti/core';
 import {
   CheckpointCutter,
-  type ChunkName,
-  cursor,
   DEFAULT_CHECKPOINT_FORMAT,
   itemSource,
   StateSection,
-  textCodec,
-  toClusterId,
-  toGroupId,
-} from '@smalti/core';
+} from '@smalti/core/checkpoint';
 import { nodeHasher } from '@smalti/platform-node';
 
 /** Writes a backup of a fictitious group with `keys` keys of 1 KiB each. */

@@ -1,4 +1,5 @@
-import { Framer, readFrames, toClusterId } from '@smalti/core';
+import { readFrames, toClusterId } from '@smalti/core';
+import { Framer } from '@smalti/core/internal';
 import { type LogReplayOptions, logReplay } from '@smalti/log-replay';
 import { Liar } from '@smalti/simulation/liar';
 import { simHasher } from '@smalti/simulator';

@@ -2,9 +2,7 @@ import {
   type AnyStateMachine,
   bytesCodec,
   type Entry,
-  type EntryDraft,
   EntryKind,
-  Framer,
   type Index,
   type SessionPoll,
   type SmaltiError,
@@ -14,6 +12,7 @@ import {
   type Term,
   toClusterId,
 } from '@smalti/core';
+import { type EntryDraft, Framer } from '@smalti/core/internal';
 import { simHasher } from '@smalti/simulator';
 
 export type BadContext = SyncSessionContext<AnyStateMachine, Uint8Array>;

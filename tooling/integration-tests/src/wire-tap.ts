@@ -1,12 +1,12 @@
 import {
   type BondCredentials,
   type BondEvents,
-  FRAME_HEADER_BYTES,
   type Lane,
   readFrames,
   type Transport,
   type TransportGroup,
 } from '@smalti/core';
+import { FRAME_HEADER_BYTES } from '@smalti/core/internal';
 import { tappedGroup } from '@smalti/simulation/tapped-group';
 import { decodeMessage, type GroupMessage } from '@smalti/wire';
 

@@ -1,4 +1,5 @@
-import { type ChunkName, StateSection } from '@smalti/core';
+import type { ChunkName } from '@smalti/core';
+import { StateSection } from '@smalti/core/checkpoint';
 import { draw } from '../src/run/plan.ts';
 import { Clients } from '../src/workloads/clients.ts';
 import { World } from '../src/world/world.ts';

@@ -1,4 +1,5 @@
-import { keyOf, type Member } from '@smalti/core';
+import type { Member } from '@smalti/core';
+import { keyOf } from '@smalti/core/internal';
 import { expect, it } from 'vitest';
 import { mayLead } from '../src/invariants/elected-by-a-majority.ts';
 

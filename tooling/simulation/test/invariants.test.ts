@@ -1,16 +1,13 @@
 import {
   type Cursor,
   EntryKind,
-  encodeConfiguration,
-  encodeGenesis,
-  encodeMachineVersion,
-  encodeSkip,
   type Index,
   toClusterId,
   toGroupId,
   toIncarnation,
   toPeerId,
 } from '@smalti/core';
+import { encodeConfiguration, encodeGenesis, encodeMachineVersion, encodeSkip } from '@smalti/core/internal';
 import { describe, expect, it } from 'vitest';
 import { agreedByAMajority } from '../src/invariants/agreed-by-a-majority.ts';
 import { appliedAlike } from '../src/invariants/applied-alike.ts';

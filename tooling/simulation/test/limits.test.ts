@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { MAX_SESSIONS, SESSION_IDLE_MS } from '@smalti/core';
+import { MAX_SESSIONS, SESSION_IDLE_MS } from '@smalti/core/client-session';
 import { afterEach, describe, expect, it } from 'vitest';
 import { lostLimits, setLimits } from '../src/limits/adjustable.ts';
 import { LIMITS } from '../src/limits/catalogue.ts';

@@ -1,5 +1,6 @@
 import { THOROUGH } from '@smalti/config/thorough';
-import { cursor, Framer, toClusterId, toPeerId } from '@smalti/core';
+import { cursor, toClusterId, toPeerId } from '@smalti/core';
+import { Framer } from '@smalti/core/internal';
 import { SimRandom, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { draw } from '../src/run/plan.ts';

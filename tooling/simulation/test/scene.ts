@@ -1,29 +1,28 @@
 import {
-  type CheckpointOutcome,
   type Cursor,
   cursor,
-  DEFAULT_CHECKPOINT_FORMAT,
   type Entry,
-  type EntryDraft,
   EntryKind,
-  encodeConfiguration,
-  encodeMarker,
-  encodeOutcome,
-  Framer,
   type HardState,
   type Index,
-  keyOf,
   type LogWrite,
   type Manifest,
   type Member,
   NO_HARD_STATE,
   ORIGIN,
   type Term,
-  toChunkName,
   toClusterId,
   toIncarnation,
   toPeerId,
 } from '@smalti/core';
+import {
+  type CheckpointOutcome,
+  DEFAULT_CHECKPOINT_FORMAT,
+  encodeMarker,
+  encodeOutcome,
+  toChunkName,
+} from '@smalti/core/checkpoint';
+import { type EntryDraft, encodeConfiguration, Framer, keyOf } from '@smalti/core/internal';
 import { simHasher } from '@smalti/simulator';
 import type { LogNow } from '../src/observe/mirror.ts';
 import { Truth } from '../src/observe/truth.ts';

@@ -1,7 +1,6 @@
 import {
   type Entry,
   EntryKind,
-  Framer,
   type Index,
   type PeerId,
   type Term,
@@ -12,6 +11,7 @@ import {
   toNetworkId,
   toPeerId,
 } from '@smalti/core';
+import { Framer } from '@smalti/core/internal';
 import { simHasher } from '@smalti/simulator';
 
 export const cluster = toClusterId('cd'.repeat(16));

@@ -7,12 +7,12 @@ import {
   type Compressor,
   compareBytes,
   type Hasher,
-  isBytes,
   onAbort,
   type Random,
   SmaltiError,
   type Timer,
 } from '@smalti/core';
+import { isBytes } from '@smalti/core/internal';
 import { checkedListing, checkListed, checkRead } from './checked-results.ts';
 
 /** The time limit of a request's first attempt. It doubles after each timeout, so that a slow link still finishes. */

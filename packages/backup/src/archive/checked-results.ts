@@ -1,13 +1,6 @@
 /* Checks of the results of an archive plugin. Retention deletes by a listing, and a restore trusts an object's absence. */
-import {
-  type ArchiveObject,
-  type ByteRange,
-  type CheckpointArchive,
-  isBytes,
-  isThenable,
-  SmaltiError,
-  wrongResult,
-} from '@smalti/core';
+import { type ArchiveObject, type ByteRange, type CheckpointArchive, SmaltiError } from '@smalti/core';
+import { isBytes, isThenable, wrongResult } from '@smalti/core/internal';
 
 /** @throws SmaltiError `ARCHIVE_FAILED` unless the result of `get` is null, or bytes that can be the range. */
 export function checkRead(archive: CheckpointArchive, result: unknown, range: ByteRange | null): void {

@@ -1,4 +1,5 @@
-import { type ArchivedChunks, type ChunkName, type ChunkRead, isNameOf } from '@smalti/core';
+import type { ArchivedChunks, ChunkName, ChunkRead } from '@smalti/core';
+import { isNameOf } from '@smalti/core/checkpoint';
 import { type ArchiveClient, forEachConcurrently } from './archive-client.ts';
 import { type ChunkPlace, ChunkTable } from './chunk-table.ts';
 import { type Generation, type GenerationName, indexKey, packKey } from './layout.ts';

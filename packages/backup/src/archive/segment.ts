@@ -3,19 +3,17 @@ import {
   type ClusterId,
   type CompressorCallback,
   DecodeError,
-  decodeOutcome,
   type Entry,
   EntryKind,
-  FRAME_HEADER_BYTES,
-  Framer,
   fromHex,
   type Hasher,
   joinFrames,
-  MAX_PAYLOAD_BYTES,
   payloadOf,
   SmaltiError,
   toHex,
 } from '@smalti/core';
+import { decodeOutcome } from '@smalti/core/checkpoint';
+import { FRAME_HEADER_BYTES, Framer, MAX_PAYLOAD_BYTES } from '@smalti/core/internal';
 import type { ArchiveClient, ArchivePorts } from './archive-client.ts';
 import { type Segment, segmentKey, shortName } from './log-layout.ts';
 

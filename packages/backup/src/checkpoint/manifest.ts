@@ -1,13 +1,5 @@
-import {
-  ByteReader,
-  ByteWriter,
-  cursor,
-  DecodeError,
-  fromHex,
-  type Manifest,
-  toChunkName,
-  toHex,
-} from '@smalti/core';
+import { ByteReader, ByteWriter, cursor, DecodeError, fromHex, type Manifest, toHex } from '@smalti/core';
+import { toChunkName } from '@smalti/core/checkpoint';
 
 const MAX_MANIFEST_BYTES = 1024;
 

@@ -1,13 +1,5 @@
-import {
-  type ChunkName,
-  DamagedChunk,
-  type Hasher,
-  type Manifest,
-  type ReachStep,
-  reach,
-  SmaltiError,
-  type SnapshotStore,
-} from '@smalti/core';
+import { type ChunkName, type Hasher, type Manifest, SmaltiError, type SnapshotStore } from '@smalti/core';
+import { DamagedChunk, type ReachStep, reach } from '@smalti/core/checkpoint';
 
 /** The number of chunks requested at once. Together with the maximum chunk size, this number bounds the memory of a Merkle tree walk. */
 const MAX_BATCH_CHUNKS = 64;

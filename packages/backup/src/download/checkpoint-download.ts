@@ -1,4 +1,5 @@
-import { type CheckpointRoot, type ChunkName, ChunkPlan, DamagedChunk, SmaltiError } from '@smalti/core';
+import { type ChunkName, SmaltiError } from '@smalti/core';
+import { type CheckpointRoot, ChunkPlan, DamagedChunk } from '@smalti/core/checkpoint';
 import { type ArchiveClient, forEachConcurrently } from '../archive/archive-client.ts';
 import { type ArchivedCheckpoint, listGenerations, packKey } from '../archive/layout.ts';
 import { readManifestObject } from '../archive/objects.ts';

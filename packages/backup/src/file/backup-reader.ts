@@ -1,4 +1,5 @@
-import { type ChunkName, DecodeError, type Hasher, type Manifest, nameOfChunk } from '@smalti/core';
+import { type ChunkName, DecodeError, type Hasher, type Manifest } from '@smalti/core';
+import { nameOfChunk } from '@smalti/core/checkpoint';
 import { decodeManifest } from '../checkpoint/manifest.ts';
 import type { ByteSource } from './byte-source.ts';
 import { damagedBackup, notABackup, unknownVersion } from './errors.ts';

@@ -1,4 +1,5 @@
-import type { CheckpointRoot, ChunkName, Hasher } from '@smalti/core';
+import type { ChunkName, Hasher } from '@smalti/core';
+import type { CheckpointRoot } from '@smalti/core/checkpoint';
 import { fillTarget, type Target } from '../checkpoint/fill-target.ts';
 import { BackupReader } from './backup-reader.ts';
 import type { ByteSource, ReadOptions } from './byte-source.ts';

@@ -1,14 +1,5 @@
-import {
-  type CheckpointRoot,
-  type ChunkName,
-  DamagedChunk,
-  type Hasher,
-  type Manifest,
-  nameOfChunk,
-  type SmaltiError,
-  sameCursor,
-  verifyCheckpoint,
-} from '@smalti/core';
+import { type ChunkName, type Hasher, type Manifest, type SmaltiError, sameCursor } from '@smalti/core';
+import { type CheckpointRoot, DamagedChunk, nameOfChunk, verifyCheckpoint } from '@smalti/core/checkpoint';
 import { BackupReader } from './backup-reader.ts';
 import type { ByteSource, ReadOptions } from './byte-source.ts';
 import { ChunkOffsets } from './chunk-offsets.ts';

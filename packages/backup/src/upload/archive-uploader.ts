@@ -1,4 +1,5 @@
-import { type CheckpointRoot, type Manifest, onAbort, openRoot, SmaltiError, toHex } from '@smalti/core';
+import { type Manifest, onAbort, SmaltiError, toHex } from '@smalti/core';
+import { type CheckpointRoot, openRoot } from '@smalti/core/checkpoint';
 import type { ArchiveClient } from '../archive/archive-client.ts';
 import {
   type ArchivedCheckpoint,

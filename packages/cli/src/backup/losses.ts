@@ -1,6 +1,7 @@
 /** Finds the moments at which a cluster lost much of its data, so that an operator can choose `--to`. */
 import type { ArchivedCheckpoint, ArchivedHistory, DatedEntries, LogPoint } from '@smalti/backup';
-import { DecodeError, decodeEnvelope, type Entry, EntryKind, payloadOf } from '@smalti/core';
+import { DecodeError, type Entry, EntryKind, payloadOf } from '@smalti/core';
+import { decodeEnvelope } from '@smalti/core/internal';
 import { kvCommands } from '@smalti/keyspace';
 
 /** A command that empties a database, with its index and calendar time. */

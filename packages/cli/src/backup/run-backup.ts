@@ -1,5 +1,6 @@
 import { type VerifiedBackup, verifyBackup } from '@smalti/backup';
-import { decodeMachineVersion, EntryKind, payloadOf } from '@smalti/core';
+import { EntryKind, payloadOf } from '@smalti/core';
+import { decodeMachineVersion } from '@smalti/core/internal';
 import { nodeHasher } from '@smalti/platform-node';
 import { BackupFile, type Stdin } from '../backup-file/backup-file.ts';
 import { type BackupSummary, showSummary, summaryOf } from '../backup-file/summary.ts';

@@ -1,14 +1,7 @@
 import { type RestorePoint, restoreBackup, type Target } from '@smalti/backup';
-import {
-  type CheckpointRoot,
-  decodeMachineVersion,
-  type Entry,
-  EntryKind,
-  payloadOf,
-  SmaltiError,
-  toNetworkId,
-  versionsOf,
-} from '@smalti/core';
+import { type Entry, EntryKind, payloadOf, SmaltiError, toNetworkId } from '@smalti/core';
+import type { CheckpointRoot } from '@smalti/core/checkpoint';
+import { decodeMachineVersion, versionsOf } from '@smalti/core/internal';
 import {
   auditCreation,
   beginRestore,

@@ -1,18 +1,15 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import {
-  type CheckpointRoot,
   type ChunkName,
-  DamagedChunk,
   type GroupId,
   type Hasher,
   type Manifest,
-  openRoot,
-  reach,
   SmaltiError,
   type SnapshotStore,
   type StoreIdentity,
 } from '@smalti/core';
+import { type CheckpointRoot, DamagedChunk, openRoot, reach } from '@smalti/core/checkpoint';
 import { type DirectoryStores, NODE_FOLDERS, readStoreRecord } from '@smalti/node/internal';
 import { nodePlatform, openDisk } from '@smalti/platform-node';
 import { type ChunksOwner, findChunksOwner } from '@smalti/storage-chunks';

@@ -1,10 +1,7 @@
 import {
   type ClusterId,
-  decodeGenesis,
-  decodeMachineVersion,
   type Entry,
   EntryKind,
-  Framer,
   type GroupId,
   type GroupLog,
   type Hasher,
@@ -15,6 +12,7 @@ import {
   SmaltiError,
   type StoreIdentity,
 } from '@smalti/core';
+import { decodeGenesis, decodeMachineVersion, Framer } from '@smalti/core/internal';
 import { type DirectoryStores, findOwner } from '@smalti/node/internal';
 import { nodeHasher, nodePlatform } from '@smalti/platform-node';
 import { inspectSurvivor, isRolledBack, type SurvivingReplica } from '@smalti/raft';

@@ -1,4 +1,4 @@
-import { membersOf } from '@smalti/core';
+import { membersOf } from '@smalti/core/internal';
 import type { Successor } from '@smalti/node/internal';
 import type { SurvivingReplica } from '@smalti/raft';
 

@@ -1,13 +1,6 @@
-import {
-  type CommandEnvelope,
-  EntryKind,
-  encodeEnvelope,
-  Framer,
-  sessionKeyOf,
-  toClientSessionId,
-  toIndex,
-  toTerm,
-} from '@smalti/core';
+import { EntryKind, toIndex, toTerm } from '@smalti/core';
+import { sessionKeyOf, toClientSessionId } from '@smalti/core/client-session';
+import { type CommandEnvelope, encodeEnvelope, Framer } from '@smalti/core/internal';
 import { OLD_CLUSTER } from '@smalti/fixtures/checkpoints';
 import { type KvCommand, kvCommands } from '@smalti/keyspace';
 import { nodeHasher } from '@smalti/platform-node';

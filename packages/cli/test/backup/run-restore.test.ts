@@ -14,20 +14,18 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { chunkSourceOf, writeBackup } from '@smalti/backup';
 import {
-  decodeGenesis,
   type GroupLog,
   ORIGIN,
   payloadOf,
-  SessionTableReader,
   type SnapshotItem,
   silentLogger,
   toGroupId,
   toNetworkId,
   toPeerId,
-  verifyCheckpoint,
-  type Walk,
-  walkTree,
 } from '@smalti/core';
+import { verifyCheckpoint, type Walk, walkTree } from '@smalti/core/checkpoint';
+import { SessionTableReader } from '@smalti/core/client-session';
+import { decodeGenesis } from '@smalti/core/internal';
 import { called, machineOf, OLD_CLUSTER, TestCheckpoints } from '@smalti/fixtures/checkpoints';
 import { KvMachine } from '@smalti/keyspace';
 import { beginRestore, groupsOf, KvNode, NODE_FOLDERS, type NodeSettings } from '@smalti/node/internal';

@@ -19,19 +19,17 @@ import {
   type DiskFile,
   type Entry,
   EntryKind,
-  encodeGenesis,
-  encodeMachineVersion,
-  Framer,
   type GroupLog,
   type HardState,
   type Index,
-  nameOfChunk,
   silentLogger,
   type Term,
   toGroupId,
   toIncarnation,
   toPeerId,
 } from '@smalti/core';
+import { nameOfChunk } from '@smalti/core/checkpoint';
+import { encodeGenesis, encodeMachineVersion, Framer } from '@smalti/core/internal';
 import { called, machineOf, OLD_CLUSTER, TestCheckpoints } from '@smalti/fixtures/checkpoints';
 import {
   DirectoryStores,

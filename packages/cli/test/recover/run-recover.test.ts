@@ -17,8 +17,6 @@ import { THOROUGH } from '@smalti/config/thorough';
 import {
   type Entry,
   EntryKind,
-  encodeGenesis,
-  Framer,
   type GroupLog,
   type Index,
   type PeerId,
@@ -31,6 +29,7 @@ import {
   toNetworkId,
   toPeerId,
 } from '@smalti/core';
+import { encodeGenesis, Framer } from '@smalti/core/internal';
 import { called } from '@smalti/fixtures/checkpoints';
 import {
   groupsOf,

@@ -1,4 +1,5 @@
-import { type Clock, withSignal } from '@smalti/core';
+import type { Clock } from '@smalti/core';
+import { withSignal } from '@smalti/core/internal';
 import {
   CALENDAR_KEY,
   type Changes,

@@ -1,4 +1,5 @@
-import { checkOptions, type OptionNames, SmaltiError } from '@smalti/core';
+import { type OptionNames, SmaltiError } from '@smalti/core';
+import { checkOptions } from '@smalti/core/internal';
 import { kindOf } from './stored-text.ts';
 
 /** Checks the value of an option, and returns it in the form that the code uses. */

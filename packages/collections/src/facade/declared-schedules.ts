@@ -1,4 +1,5 @@
-import { abortedError, type Codec, jsonCodec } from '@smalti/core';
+import { type Codec, jsonCodec } from '@smalti/core';
+import { abortedError } from '@smalti/core/internal';
 import { SCHEDULE_QUEUE_PREFIX } from '@smalti/keyspace/wire';
 import type { Backend } from '../backend/state-view.ts';
 import type { CallOptions, ReadOptions } from '../calls/call-options.ts';

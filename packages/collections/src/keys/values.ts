@@ -1,4 +1,5 @@
-import { type Codec, decodeTrusted, jsonCodec, type OptionNames, SmaltiError, textCodec } from '@smalti/core';
+import { type Codec, jsonCodec, type OptionNames, SmaltiError, textCodec } from '@smalti/core';
+import { decodeTrusted } from '@smalti/core/internal';
 import { dequal } from 'dequal';
 import { bytesOf, isBytes, kindOf, toStored, toText } from '../calls/stored-text.ts';
 import { warnOfJsonLoss } from './json-losses.ts';

@@ -1,4 +1,5 @@
-import { DEFAULT_CALL_TIMEOUT_MS, SmaltiError, type Timer } from '@smalti/core';
+import { SmaltiError, type Timer } from '@smalti/core';
+import { DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
 import { MAX_LOCK_NAME_BYTES, TRANSACTION_LOCK_PREFIX, TRANSACTION_LOCK_TTL_MS } from '@smalti/keyspace/wire';
 import { viewOf } from '../backend/local-view.ts';
 import type { Backend } from '../backend/state-view.ts';

@@ -1,4 +1,5 @@
-import { type OptionNames, SmaltiError, withSignal } from '@smalti/core';
+import { type OptionNames, SmaltiError } from '@smalti/core';
+import { withSignal } from '@smalti/core/internal';
 import { isFinal } from '../calls/results.ts';
 import { aborting, continuous, firstOf } from '../waiting/deadline.ts';
 import type { Held } from './held.ts';

@@ -1,4 +1,5 @@
-import { SmaltiError, type Timer, withSignal } from '@smalti/core';
+import { SmaltiError, type Timer } from '@smalti/core';
+import { withSignal } from '@smalti/core/internal';
 import type { Backend } from '../backend/state-view.ts';
 import type { CallOptions } from '../calls/call-options.ts';
 import { scoredOf } from '../calls/results.ts';

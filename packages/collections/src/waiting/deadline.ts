@@ -1,4 +1,5 @@
-import { abortedError, type Clock, onAbort, SmaltiError } from '@smalti/core';
+import { type Clock, onAbort, SmaltiError } from '@smalti/core';
+import { abortedError } from '@smalti/core/internal';
 import { type CallOptions, callOf } from '../calls/call-options.ts';
 import { isFinal } from '../calls/results.ts';
 

@@ -1,11 +1,5 @@
-import {
-  abortedError,
-  ClosableIterator,
-  type IteratorSource,
-  onAbort,
-  SmaltiError,
-  withSignal,
-} from '@smalti/core';
+import { onAbort, SmaltiError } from '@smalti/core';
+import { abortedError, ClosableIterator, type IteratorSource, withSignal } from '@smalti/core/internal';
 import type { CallOptions } from '../calls/call-options.ts';
 import { processFailure } from '../calls/results.ts';
 

@@ -1,4 +1,5 @@
-import { type CheckpointArchive, checkDescriptor, compareBytes } from '@smalti/core';
+import { type CheckpointArchive, compareBytes } from '@smalti/core';
+import { checkDescriptor } from '@smalti/core/internal';
 import { check, refused, same } from '../suite/expect.ts';
 import type { SuiteCase } from '../suite/suite-case.ts';
 

@@ -1,4 +1,5 @@
-import { checkDescriptor, type Discovery } from '@smalti/core';
+import type { Discovery } from '@smalti/core';
+import { checkDescriptor } from '@smalti/core/internal';
 import { check, same } from '../suite/expect.ts';
 import type { SuiteCase } from '../suite/suite-case.ts';
 

@@ -1,4 +1,5 @@
-import { checkDescriptor, toIndex } from '@smalti/core';
+import { toIndex } from '@smalti/core';
+import { checkDescriptor } from '@smalti/core/internal';
 import { check, refused, same } from '../suite/expect.ts';
 import { throwsNow } from './bench.ts';
 import type { LogStoreCase } from './case-list.ts';

@@ -2,8 +2,6 @@ import {
   type Configuration,
   type Entry,
   EntryKind,
-  encodeConfiguration,
-  Framer,
   type GroupId,
   type HardState,
   type Index,
@@ -18,6 +16,7 @@ import {
   toPeerId,
   toTerm,
 } from '@smalti/core';
+import { encodeConfiguration, Framer } from '@smalti/core/internal';
 import { type SimRandom, simHasher } from '@smalti/simulator';
 
 const framer = new Framer(toClusterId('c0ffee00'.repeat(4)), simHasher);

@@ -1,14 +1,13 @@
 import {
-  CheckpointCutter,
   type ChunkName,
   cursor,
-  itemSource,
   type Manifest,
   type SnapshotItem,
   textCodec,
   toClusterId,
   toGroupId,
 } from '@smalti/core';
+import { CheckpointCutter, itemSource } from '@smalti/core/checkpoint';
 import { SimRandom, simHasher } from '@smalti/simulator';
 
 /** A checkpoint to be stored. */

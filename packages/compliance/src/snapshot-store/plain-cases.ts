@@ -1,4 +1,6 @@
-import { type ChunkName, checkDescriptor, nameOfChunk } from '@smalti/core';
+import type { ChunkName } from '@smalti/core';
+import { nameOfChunk } from '@smalti/core/checkpoint';
+import { checkDescriptor } from '@smalti/core/internal';
 import { simHasher } from '@smalti/simulator';
 import { check, refused, same } from '../suite/expect.ts';
 import type { SnapshotStoreCase } from './case-list.ts';

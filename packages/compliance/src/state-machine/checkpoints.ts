@@ -1,16 +1,13 @@
 import {
-  CheckpointCutter,
   type CheckpointView,
-  CheckpointViews,
   type ChunkName,
   cursor,
-  type ItemSource,
   type Manifest,
-  StateSection,
-  type StoredCheckpoint,
   toClusterId,
   toGroupId,
 } from '@smalti/core';
+import { CheckpointCutter, type ItemSource, StateSection } from '@smalti/core/checkpoint';
+import { CheckpointViews, type StoredCheckpoint } from '@smalti/core/internal';
 import { simHasher } from '@smalti/simulator';
 
 /** The chunks are as small as possible, so that even a small state has several. */

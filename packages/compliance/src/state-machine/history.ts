@@ -1,4 +1,5 @@
-import { type ApplyContext, type Index, type Term, toGroupId, toNetworkId, versionsOf } from '@smalti/core';
+import { type ApplyContext, type Index, type Term, toGroupId, toNetworkId } from '@smalti/core';
+import { versionsOf } from '@smalti/core/internal';
 import { SimRandom } from '@smalti/simulator';
 import type { StateMachineFactory } from './factory.ts';
 

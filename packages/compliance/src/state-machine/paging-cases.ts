@@ -1,4 +1,6 @@
-import { itemSource, type Snapshot, type StoredCheckpoint } from '@smalti/core';
+import type { Snapshot } from '@smalti/core';
+import { itemSource } from '@smalti/core/checkpoint';
+import type { StoredCheckpoint } from '@smalti/core/internal';
 import { SimRandom } from '@smalti/simulator';
 import { check, same } from '../suite/expect.ts';
 import type { AnyMachineFactory, MachineCase } from './case-list.ts';

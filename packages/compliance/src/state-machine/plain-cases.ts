@@ -1,12 +1,5 @@
-import {
-  type AnyStateMachine,
-  CheckedMachine,
-  type Codec,
-  checkDescriptor,
-  decodeTrusted,
-  isSnapshotStateMachine,
-  versionsOf,
-} from '@smalti/core';
+import { type AnyStateMachine, type Codec, isSnapshotStateMachine } from '@smalti/core';
+import { CheckedMachine, checkDescriptor, decodeTrusted, versionsOf } from '@smalti/core/internal';
 import { SimRandom } from '@smalti/simulator';
 import { damaged, readsOrThrows, rejectsRandomBytes, roundTrips } from '../suite/codec-checks.ts';
 import { check, same } from '../suite/expect.ts';

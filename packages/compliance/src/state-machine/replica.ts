@@ -1,18 +1,15 @@
 import {
-  CheckedMachine,
-  decodeTrusted,
   isSnapshotStateMachine,
-  itemSource,
   PluginMismatch,
   RejectCommand,
   type Snapshot,
   type SnapshotItem,
   type SnapshotStateMachine,
   type StateMachine,
-  type StoredCheckpoint,
   toHex,
-  versionsOf,
 } from '@smalti/core';
+import { itemSource } from '@smalti/core/checkpoint';
+import { CheckedMachine, decodeTrusted, type StoredCheckpoint, versionsOf } from '@smalti/core/internal';
 import { SimRandom } from '@smalti/simulator';
 import { ComplianceError, check } from '../suite/expect.ts';
 import { Checkpoints, isOpen } from './checkpoints.ts';

@@ -1,4 +1,5 @@
-import { type AnyCheckedMachine, type AnyStateMachine, CheckedMachine, synchronous } from '@smalti/core';
+import type { AnyCheckedMachine, AnyStateMachine } from '@smalti/core';
+import { CheckedMachine, synchronous } from '@smalti/core/internal';
 import { abilityCase, missingOf } from '../suite/abilities.ts';
 import { ComplianceError } from '../suite/expect.ts';
 import type { SuiteCase } from '../suite/suite-case.ts';

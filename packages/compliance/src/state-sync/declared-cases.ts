@@ -1,4 +1,4 @@
-import { checkDescriptor } from '@smalti/core';
+import { checkDescriptor } from '@smalti/core/internal';
 import { check, refused } from '../suite/expect.ts';
 import type { SyncCase } from './case-list.ts';
 import { type ClusterOptions, copyOf } from './cluster.ts';

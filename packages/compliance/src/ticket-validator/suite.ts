@@ -1,4 +1,5 @@
-import { checkDescriptor, SmaltiError, type TicketClaims, type TicketValidator } from '@smalti/core';
+import { SmaltiError, type TicketClaims, type TicketValidator } from '@smalti/core';
+import { checkDescriptor } from '@smalti/core/internal';
 import { check, same } from '../suite/expect.ts';
 import type { SuiteCase } from '../suite/suite-case.ts';
 

@@ -1,4 +1,4 @@
-import { checkDescriptor } from '@smalti/core';
+import { checkDescriptor } from '@smalti/core/internal';
 import { check, same } from '../suite/expect.ts';
 import type { TransportCase } from './case-list.ts';
 import { groupNumber, type Member } from './member.ts';

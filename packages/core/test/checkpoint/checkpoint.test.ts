@@ -3,11 +3,9 @@ import { describe, expect, it } from 'vitest';
 import { decodeChunk } from '../../src/building-blocks/checkpoint/chunk-codec.ts';
 import {
   CheckpointCutter,
-  type ChunkName,
   ChunkPlan,
   DamagedChunk,
   DEFAULT_CHECKPOINT_FORMAT,
-  DecodeError,
   decodeFormat,
   decodeRoot,
   encodeFormat,
@@ -16,12 +14,11 @@ import {
   MAX_ROOT_BYTES,
   nameOfChunk,
   reach,
-  type SnapshotItem,
-  textCodec,
   toChunkName,
   verifyCheckpoint,
   walkTree,
-} from '../../src/index.ts';
+} from '../../src/building-blocks/checkpoint/index.ts';
+import { type ChunkName, DecodeError, type SnapshotItem, textCodec } from '../../src/index.ts';
 import { nodeHasher } from '../node-hasher.ts';
 import {
   bytesOf,

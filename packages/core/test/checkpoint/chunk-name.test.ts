@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { type ChunkName, isNameOf, nameOfChunk } from '../../src/index.ts';
+import { isNameOf, nameOfChunk } from '../../src/building-blocks/checkpoint/index.ts';
+import type { ChunkName } from '../../src/index.ts';
 import { nodeHasher } from '../node-hasher.ts';
 import { cutTree, item, noise } from './parties.ts';
 

@@ -6,9 +6,8 @@ import {
   CheckpointCutter,
   type CheckpointHeader,
   itemSource,
-  type SnapshotItem,
-  type SnapshotSpan,
-} from '../../src/index.ts';
+} from '../../src/building-blocks/checkpoint/index.ts';
+import type { SnapshotItem, SnapshotSpan } from '../../src/index.ts';
 import { nodeHasher } from '../node-hasher.ts';
 import { type Chunks, header, item } from './parties.ts';
 

@@ -3,13 +3,13 @@ import { describe, expect, it } from 'vitest';
 import {
   type CheckpointOutcome,
   DEFAULT_CHECKPOINT_FORMAT,
-  DecodeError,
   decodeMarker,
   decodeOutcome,
   encodeMarker,
   encodeOutcome,
   toChunkName,
-} from '../../src/index.ts';
+} from '../../src/building-blocks/checkpoint/index.ts';
+import { DecodeError } from '../../src/index.ts';
 
 const roots = fc
   .uint8Array({ minLength: 32, maxLength: 32 })

@@ -7,7 +7,8 @@ import {
   writeEntry,
 } from '../../src/building-blocks/checkpoint/chunk-codec.ts';
 import { nameOfChunk } from '../../src/building-blocks/checkpoint/chunk-name.ts';
-import { ByteWriter, compareBytes, DamagedChunk, walkTree } from '../../src/index.ts';
+import { DamagedChunk, walkTree } from '../../src/building-blocks/checkpoint/index.ts';
+import { ByteWriter, compareBytes } from '../../src/index.ts';
 import { nodeHasher } from '../node-hasher.ts';
 import { cutTree, drive, item, SMALL } from './parties.ts';
 

@@ -2,20 +2,22 @@ import {
   CheckpointCutter,
   type CheckpointFormat,
   type CheckpointHeader,
-  type ChunkName,
   type CutCheckpoint,
-  cursor,
   DEFAULT_CHECKPOINT_FORMAT,
   itemSource,
-  type Snapshot,
-  type SnapshotItem,
   type Tree,
   TreeBuilder,
+  type Walk,
+  walkTree,
+} from '../../src/building-blocks/checkpoint/index.ts';
+import {
+  type ChunkName,
+  cursor,
+  type Snapshot,
+  type SnapshotItem,
   textCodec,
   toClusterId,
   toGroupId,
-  type Walk,
-  walkTree,
 } from '../../src/index.ts';
 import { nodeHasher } from '../node-hasher.ts';
 

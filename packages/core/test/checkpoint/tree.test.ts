@@ -7,17 +7,14 @@ import {
   writeEntry,
 } from '../../src/building-blocks/checkpoint/chunk-codec.ts';
 import { nameToBytes } from '../../src/building-blocks/checkpoint/chunk-name.ts';
-import { ByteWriter } from '../../src/codec/byte-writer.ts';
 import {
-  type ChunkName,
   type CutChunk,
-  compareBytes,
   ReusedChunkMemory,
   SEGMENT_BOUNDS,
-  type SnapshotItem,
   TreeBuilder,
-  textCodec,
-} from '../../src/index.ts';
+} from '../../src/building-blocks/checkpoint/index.ts';
+import { ByteWriter } from '../../src/codec/byte-writer.ts';
+import { type ChunkName, compareBytes, type SnapshotItem, textCodec } from '../../src/index.ts';
 import { nodeHasher } from '../node-hasher.ts';
 import { bytesOf, cutTree, FORMAT, item, itemsOf, newBytes, noise, SMALL, show } from './parties.ts';
 

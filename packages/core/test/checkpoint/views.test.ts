@@ -4,16 +4,18 @@ import { describe, expect, it } from 'vitest';
 import {
   CheckpointCutter,
   type CheckpointFormat,
-  type CheckpointView,
-  CheckpointViews,
-  type ChunkName,
   DamagedChunk,
   itemSource,
+} from '../../src/building-blocks/checkpoint/index.ts';
+import {
+  type CheckpointView,
+  type ChunkName,
   type Manifest,
   type SnapshotItem,
   type SnapshotSpan,
   toHex,
 } from '../../src/index.ts';
+import { CheckpointViews } from '../../src/internal.ts';
 import { nodeHasher } from '../node-hasher.ts';
 import { type Chunks, cutAll, FORMAT, header, item, noise, SMALL } from './parties.ts';
 

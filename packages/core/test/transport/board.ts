@@ -1,13 +1,15 @@
 import {
+  decodeHandshake,
+  encodeHandshake,
+  type HandshakeMessage,
+} from '../../src/building-blocks/transport/index.ts';
+import {
   type Bond,
   type BondCredentials,
   type BondEvents,
   type BondLimits,
   type Clock,
   DEFAULT_BOND_LIMITS,
-  decodeHandshake,
-  encodeHandshake,
-  type HandshakeMessage,
   type Lane,
   type Link,
   type LinkEvents,

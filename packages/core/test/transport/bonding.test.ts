@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Challenge, Open, Prove } from '../../src/index.ts';
+import type { Challenge, Open, Prove } from '../../src/building-blocks/transport/index.ts';
 import { Board, type ManualLink } from './board.ts';
 import { acceptor, opener, party } from './parties.ts';
 

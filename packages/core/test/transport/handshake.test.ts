@@ -6,7 +6,7 @@ import {
   encodeHandshake,
   MAX_HANDSHAKE_BYTES,
   type Prove,
-} from '../../src/index.ts';
+} from '../../src/building-blocks/transport/index.ts';
 import { acceptor, NO_BINDING, opener, party, shake, wire } from './parties.ts';
 
 function refusal(work: () => unknown): BondRefused {

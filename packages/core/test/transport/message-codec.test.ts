@@ -5,8 +5,10 @@ import {
   decodeHandshake,
   encodeHandshake,
   type HandshakeMessage,
-  LARGEST_HANDSHAKE_BYTES,
   REFUSAL_CODES,
+} from '../../src/building-blocks/transport/index.ts';
+import {
+  LARGEST_HANDSHAKE_BYTES,
   toBootNonce,
   toClusterId,
   toGroupId,

@@ -1,12 +1,14 @@
 import { randomBytes } from 'node:crypto';
 import {
   Acceptor,
-  type BondCredentials,
   decodeHandshake,
   encodeHandshake,
   type HandshakeMessage,
   type HandshakeResult,
   Opener,
+} from '../../src/building-blocks/transport/index.ts';
+import {
+  type BondCredentials,
   type Random,
   toBootNonce,
   toClusterId,

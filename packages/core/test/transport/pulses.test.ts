@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { LinkPulses } from '../../src/building-blocks/transport/bonding/link-pulses.ts';
 import type { Pulse } from '../../src/building-blocks/transport/bonding/pulse.ts';
-import { type Challenge, DecodeError, type Prove } from '../../src/index.ts';
+import type { Challenge, Prove } from '../../src/building-blocks/transport/index.ts';
+import { DecodeError } from '../../src/index.ts';
 import { Board, ManualClock, type ManualLink } from './board.ts';
 import { opener, party } from './parties.ts';
 

@@ -1,11 +1,11 @@
 import {
   DecodeError,
   type ItemCursor,
-  itemCursor,
   type Snapshot,
   type SnapshotItem,
   type SnapshotSpan,
 } from '@smalti/core';
+import { itemCursor } from '@smalti/core/internal';
 import { CollectionLoader } from '../storage/items/collection-loader.ts';
 import { DeadlineLoader } from '../storage/items/deadline-loader.ts';
 import {

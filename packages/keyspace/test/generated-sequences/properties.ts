@@ -1,10 +1,6 @@
 import assert from 'node:assert/strict';
-import {
-  type ApplyContext,
-  type CheckpointBase,
-  CheckpointCutter,
-  type CheckpointHeader,
-} from '@smalti/core';
+import type { ApplyContext } from '@smalti/core';
+import { type CheckpointBase, CheckpointCutter, type CheckpointHeader } from '@smalti/core/checkpoint';
 import { simHasher } from '@smalti/simulator';
 import {
   type Changes,

@@ -1,5 +1,5 @@
 import { often } from '@smalti/config/thorough';
-import { type CheckpointBase, CheckpointCutter, type CheckpointHeader } from '@smalti/core';
+import { type CheckpointBase, CheckpointCutter, type CheckpointHeader } from '@smalti/core/checkpoint';
 import { SimRandom, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { type KvCommand, KvMachine, type KvPlainCommand } from '../../src/index.ts';

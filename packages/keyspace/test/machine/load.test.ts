@@ -1,11 +1,6 @@
 import { often } from '@smalti/config/thorough';
-import {
-  CheckpointCutter,
-  type CheckpointHeader,
-  type Snapshot,
-  type WalkAnswer,
-  walkTree,
-} from '@smalti/core';
+import type { Snapshot } from '@smalti/core';
+import { CheckpointCutter, type CheckpointHeader, type WalkAnswer, walkTree } from '@smalti/core/checkpoint';
 import { SimRandom, simHasher } from '@smalti/simulator';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { KvMachine, type KvPlainCommand } from '../../src/index.ts';

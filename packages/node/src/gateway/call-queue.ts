@@ -1,12 +1,5 @@
-import {
-  abortedError,
-  type Clock,
-  DEFAULT_CALL_TIMEOUT_MS,
-  type Outcome,
-  onAbort,
-  type SmaltiError,
-  type Timer,
-} from '@smalti/core';
+import { type Clock, type Outcome, onAbort, type SmaltiError, type Timer } from '@smalti/core';
+import { abortedError, DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
 import {
   type Answer,
   type CallOptions,

@@ -1,12 +1,5 @@
-import {
-  type AnyStateMachine,
-  type Codec,
-  checkedCodec,
-  copyOf,
-  isBytes,
-  synchronous,
-  wrongResult,
-} from '@smalti/core';
+import type { AnyStateMachine, Codec } from '@smalti/core';
+import { checkedCodec, copyOf, isBytes, synchronous, wrongResult } from '@smalti/core/internal';
 import { type Demands, demandsOf, type KvCommand, needsVersion, priorityOf, sizeOf } from '@smalti/keyspace';
 import { isKeyspace, type NodeMachine } from '../machine/node-machine.ts';
 

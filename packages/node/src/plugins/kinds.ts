@@ -2,10 +2,6 @@
 import {
   type CheckpointArchive,
   type ContractName,
-  checkDescriptor,
-  checkedLogStore,
-  checkedSnapshotStore,
-  checkedTransport,
   type Discovery,
   type Disk,
   type GroupId,
@@ -15,10 +11,16 @@ import {
   type PluginDescriptor,
   type SnapshotStore,
   silentLogger,
-  synchronous,
   type TicketValidator,
   type Transport,
 } from '@smalti/core';
+import {
+  checkDescriptor,
+  checkedLogStore,
+  checkedSnapshotStore,
+  checkedTransport,
+  synchronous,
+} from '@smalti/core/internal';
 import type { AnyStateSync, Platform } from '@smalti/raft';
 import type { WsTransportOptions } from '@smalti/transport-ws';
 

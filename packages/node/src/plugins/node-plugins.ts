@@ -1,4 +1,5 @@
-import { checkDescriptor, type PluginDescriptor, SmaltiError } from '@smalti/core';
+import { type PluginDescriptor, SmaltiError } from '@smalti/core';
+import { checkDescriptor } from '@smalti/core/internal';
 import type { Platform } from '@smalti/raft';
 import {
   descriptorOf,

@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
-import { abortedError, onAbort, SmaltiError } from '@smalti/core';
+import { onAbort, SmaltiError } from '@smalti/core';
+import { abortedError } from '@smalti/core/internal';
 import { settingName } from '../settings/schema.ts';
 import type { AllSettings } from '../settings/settings.ts';
 

@@ -1,11 +1,5 @@
-import {
-  type AnyStateMachine,
-  CHECKPOINT_VERSION,
-  type CheckpointFormat,
-  type ChunkArchive,
-  SmaltiError,
-  type TicketValidator,
-} from '@smalti/core';
+import { type AnyStateMachine, type ChunkArchive, SmaltiError, type TicketValidator } from '@smalti/core';
+import { CHECKPOINT_VERSION, type CheckpointFormat } from '@smalti/core/checkpoint';
 import { dnsDiscovery } from '@smalti/platform-node';
 import { type AdminOperation, autopilot, type CheckpointOptions, type JoinOptions } from '@smalti/raft';
 import type { NodePlugins } from '../plugins/node-plugins.ts';

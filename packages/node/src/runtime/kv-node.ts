@@ -1,12 +1,12 @@
 import {
   type AnyCheckedMachine,
   type AnyStateMachine,
-  checkDescriptor,
   isSnapshotStateMachine,
   type Logger,
   type SmaltiError,
   silentMeter,
 } from '@smalti/core';
+import { checkDescriptor } from '@smalti/core/internal';
 import { type KvMachine, ScriptPreparer } from '@smalti/keyspace';
 import { inlineCompressor, NodeScheduler, nodeClock, nodePlatform, nodeRandom } from '@smalti/platform-node';
 import type { AdminOperation, GroupEvent, LeaveOptions, Platform } from '@smalti/raft';

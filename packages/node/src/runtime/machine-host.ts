@@ -4,13 +4,11 @@ import { join } from 'node:path';
 import {
   type AnyCheckedMachine,
   type AnyStateMachine,
-  abortedError,
-  CheckedMachine,
   type Logger,
   onAbort,
   SmaltiError,
 } from '@smalti/core';
-import { inputCheckOf } from '@smalti/core/internal';
+import { abortedError, CheckedMachine, inputCheckOf } from '@smalti/core/internal';
 import { KvMachine } from '@smalti/keyspace';
 import { makeDirectory } from '../data-directory/create.ts';
 import type { RetryWhileFull } from '../data-directory/disk-full-retry.ts';

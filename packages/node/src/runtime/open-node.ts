@@ -1,5 +1,4 @@
 import {
-  deriveGroupId,
   type GroupId,
   type Hasher,
   type NetworkId,
@@ -9,6 +8,7 @@ import {
   toNetworkId,
   toPeerId,
 } from '@smalti/core';
+import { deriveGroupId } from '@smalti/core/internal';
 import { createNode, type Platform, type SmaltiNode } from '@smalti/raft';
 import { MemorySnapshotStore, memoryStore } from '@smalti/storage-memory';
 import type { WsTransport } from '@smalti/transport-ws';

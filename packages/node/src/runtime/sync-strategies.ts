@@ -1,5 +1,6 @@
 import { autoSync } from '@smalti/auto-sync';
-import { type ChunkArchive, synchronous, wrongResult } from '@smalti/core';
+import type { ChunkArchive } from '@smalti/core';
+import { synchronous, wrongResult } from '@smalti/core/internal';
 import { logReplay } from '@smalti/log-replay';
 import type { AnyStateSync } from '@smalti/raft';
 import { snapshotSync } from '@smalti/snapshot-sync';

@@ -1,13 +1,13 @@
-import {
-  type AnyCheckedMachine,
-  type AnyStateMachine,
-  CheckedMachine,
-  type Clock,
-  type Cursor,
-  type Meter,
-  type Random,
-  type Scheduler,
+import type {
+  AnyCheckedMachine,
+  AnyStateMachine,
+  Clock,
+  Cursor,
+  Meter,
+  Random,
+  Scheduler,
 } from '@smalti/core';
+import { CheckedMachine } from '@smalti/core/internal';
 import type { KvCommand, KvMachine, KvQuery, KvResult } from '@smalti/keyspace';
 import type { Group, GroupHandle } from '@smalti/raft';
 import type { AuditEntry, AuditOrder } from '../audit/audit-entry.ts';

@@ -1,15 +1,7 @@
 import { existsSync } from 'node:fs';
 import { isUint8Array } from 'node:util/types';
-import {
-  type GroupId,
-  isSkipReason,
-  MAX_SKIP_REASON_BYTES,
-  type Preference,
-  toClusterId,
-  toGroupId,
-  toNetworkId,
-  toPeerId,
-} from '@smalti/core';
+import { type GroupId, type Preference, toClusterId, toGroupId, toNetworkId, toPeerId } from '@smalti/core';
+import { isSkipReason, MAX_SKIP_REASON_BYTES } from '@smalti/core/internal';
 import { normalizeEventFlags } from '@smalti/keyspace';
 import { dnsDiscovery } from '@smalti/platform-node';
 import { isLoopback, splitAddress } from '../network/address.ts';

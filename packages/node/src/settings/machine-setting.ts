@@ -1,13 +1,6 @@
 /** The `machine` setting. Validating it calls nothing, because a state machine may hold files, and each command needs at most one. */
-import {
-  type AnyStateMachine,
-  CheckedMachine,
-  checkDescriptor,
-  isThenable,
-  machineError,
-  PluginMismatch,
-  versionsOf,
-} from '@smalti/core';
+import { type AnyStateMachine, PluginMismatch } from '@smalti/core';
+import { CheckedMachine, checkDescriptor, isThenable, machineError, versionsOf } from '@smalti/core/internal';
 import { KvMachine } from '@smalti/keyspace';
 import {
   isKeyspace,

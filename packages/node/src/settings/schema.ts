@@ -2,7 +2,7 @@
  * Every setting of a node is one row of `SETTINGS`. The flags of `smalti node`, the keys of its config file, its environment variables, the
  * options of `openSmalti` and the reference pages are derived from these rows. After a change, run `pnpm generate`.
  */
-import { MAX_PAYLOAD_BYTES } from '@smalti/core';
+import { MAX_PAYLOAD_BYTES } from '@smalti/core/internal';
 import type { PagingOptions } from '@smalti/raft';
 import { PLUGIN_CHECKS, type Plugins } from '../plugins/kinds.ts';
 import * as checks from './checks.ts';

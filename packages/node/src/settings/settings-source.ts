@@ -1,4 +1,4 @@
-import { checkOptions } from '@smalti/core';
+import { checkOptions } from '@smalti/core/internal';
 import { readConfig } from './config-file.ts';
 import type { Environment } from './environment.ts';
 import { checked, type Flags } from './flag-values.ts';

@@ -1,4 +1,5 @@
-import { isOptionsObject, type TicketGrants } from '@smalti/core';
+import type { TicketGrants } from '@smalti/core';
+import { isOptionsObject } from '@smalti/core/internal';
 
 /** Every grant is one row. The validation of tickets and the flags of `smalti ticket` are derived from the rows. */
 export const GRANTS = {

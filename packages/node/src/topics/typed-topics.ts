@@ -1,4 +1,5 @@
-import { abortedError, SmaltiError } from '@smalti/core';
+import { SmaltiError } from '@smalti/core';
+import { abortedError } from '@smalti/core/internal';
 import { READ_BARRIER } from '@smalti/keyspace';
 import type { CallOptions } from '@smalti/raft';
 import type { TypedCalls } from '../gateway/typed-calls.ts';

@@ -1,12 +1,5 @@
-import {
-  type CommittedLog,
-  EntryKind,
-  Framer,
-  toClusterId,
-  toIndex,
-  toTerm,
-  writeSafeInteger,
-} from '@smalti/core';
+import { type CommittedLog, EntryKind, toClusterId, toIndex, toTerm, writeSafeInteger } from '@smalti/core';
+import { Framer } from '@smalti/core/internal';
 import { nodeHasher } from '@smalti/platform-node';
 import { describe, expect, it } from 'vitest';
 import { archiveCalendar, type CalendarDeps } from '../../src/archive/archive-calendar.ts';

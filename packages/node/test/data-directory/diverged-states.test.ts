@@ -12,16 +12,8 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { verifyBackup } from '@smalti/backup';
-import {
-  CheckpointCutter,
-  cursor,
-  DEFAULT_CHECKPOINT_FORMAT,
-  itemSource,
-  type Manifest,
-  silentLogger,
-  toClusterId,
-  toGroupId,
-} from '@smalti/core';
+import { cursor, type Manifest, silentLogger, toClusterId, toGroupId } from '@smalti/core';
+import { CheckpointCutter, DEFAULT_CHECKPOINT_FORMAT, itemSource } from '@smalti/core/checkpoint';
 import { nodePlatform } from '@smalti/platform-node';
 import { MemorySnapshotStore } from '@smalti/storage-memory';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';

@@ -7,7 +7,8 @@ import {
   type Trial,
 } from '@smalti/config/aborts';
 import { Leaks } from '@smalti/config/leaks';
-import { abortedError, type Clock, onAbort, SmaltiError } from '@smalti/core';
+import { type Clock, onAbort, SmaltiError } from '@smalti/core';
+import { abortedError } from '@smalti/core/internal';
 import { type KvCommand, KvMachine, type KvQuery } from '@smalti/keyspace';
 import type { CallOptions } from '@smalti/raft';
 import { Simulation } from '@smalti/simulator';

@@ -1,4 +1,6 @@
-import { checkedSnapshotStore, nameOfChunk, type SnapshotStore } from '@smalti/core';
+import type { SnapshotStore } from '@smalti/core';
+import { nameOfChunk } from '@smalti/core/checkpoint';
+import { checkedSnapshotStore } from '@smalti/core/internal';
 import { nodePlatform } from '@smalti/platform-node';
 import { MemorySnapshotStore } from '@smalti/storage-memory';
 import { describe, expect, it } from 'vitest';

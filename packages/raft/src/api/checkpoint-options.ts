@@ -1,24 +1,24 @@
 import {
   type AnyCheckedMachine,
   type AnyStateMachine,
-  type CheckpointFormat,
-  CheckpointViews,
-  type CheckpointViewsDeps,
-  checkDescriptor,
-  checkFormat,
-  checkOptionsObject,
-  DEFAULT_CHECKPOINT_FORMAT,
   type GroupId,
   type Hasher,
   type Incarnation,
   isSnapshotStateMachine,
   type LogStore,
-  missingMethod,
   type PeerId,
   PluginMismatch,
   SmaltiError,
   type SnapshotStore,
 } from '@smalti/core';
+import { type CheckpointFormat, checkFormat, DEFAULT_CHECKPOINT_FORMAT } from '@smalti/core/checkpoint';
+import {
+  CheckpointViews,
+  type CheckpointViewsDeps,
+  checkDescriptor,
+  checkOptionsObject,
+  missingMethod,
+} from '@smalti/core/internal';
 import type { DivergedStateSaver } from './checkpoints.ts';
 
 const MIB = 1024 * 1024;

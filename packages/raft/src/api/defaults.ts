@@ -1,10 +1,5 @@
-import {
-  DEFAULT_BOND_LIMITS,
-  type LogStore,
-  MAX_PAYLOAD_BYTES,
-  SmaltiError,
-  type Transport,
-} from '@smalti/core';
+import { DEFAULT_BOND_LIMITS, type LogStore, SmaltiError, type Transport } from '@smalti/core';
+import { MAX_PAYLOAD_BYTES } from '@smalti/core/internal';
 import { findTimingConflict, leaderLeaseMs, withTimingDefaults } from '../engine/timing.ts';
 import type { Limits, ReadOptions, Timing } from './options.ts';
 

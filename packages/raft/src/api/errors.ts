@@ -1,7 +1,4 @@
 import {
-  abortedError,
-  brand,
-  type CommandId,
   type Cursor,
   type ErrorCode,
   type Index,
@@ -9,11 +6,12 @@ import {
   type PeerId,
   type Refusal,
   type RejectCommand,
-  SKIPPED_REASON,
   SmaltiError,
   showCursor,
   type Term,
 } from '@smalti/core';
+import type { CommandId } from '@smalti/core/client-session';
+import { abortedError, brand, SKIPPED_REASON } from '@smalti/core/internal';
 
 /** An error from a call on a group. */
 export class GroupError extends SmaltiError {

@@ -3,8 +3,6 @@
 import type {
   AnyStateMachine,
   BootNonce,
-  ClientSessionId,
-  CommandId,
   CommittedLog,
   Cursor,
   Discovery,
@@ -21,6 +19,7 @@ import type {
   Term,
   Transport,
 } from '@smalti/core';
+import type { ClientSessionId, CommandId } from '@smalti/core/client-session';
 import type { AdminOperation } from './admin-operations.ts';
 import type { CheckpointOptions, CheckpointOwner } from './checkpoint-options.ts';
 import type { Checkpoints } from './checkpoints.ts';

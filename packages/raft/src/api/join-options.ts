@@ -1,13 +1,8 @@
 import {
   type ClusterId,
-  checkDescriptor,
   compareBytes,
-  deriveGroupId,
   type GroupId,
   type Hasher,
-  isAddress,
-  MAX_ADDRESS_BYTES,
-  missingMethod,
   type NetworkId,
   type PeerId,
   SmaltiError,
@@ -15,6 +10,13 @@ import {
   toGroupId,
   toPeerId,
 } from '@smalti/core';
+import {
+  checkDescriptor,
+  deriveGroupId,
+  isAddress,
+  MAX_ADDRESS_BYTES,
+  missingMethod,
+} from '@smalti/core/internal';
 import type { GroupNames, JoinOptions } from './group.ts';
 
 const MIN_KEY_BYTES = 16;

@@ -1,4 +1,5 @@
-import { type Clock, checkOptionsObject, type Outcome, onAbort, SmaltiError, type Timer } from '@smalti/core';
+import { type Clock, type Outcome, onAbort, SmaltiError, type Timer } from '@smalti/core';
+import { checkOptionsObject } from '@smalti/core/internal';
 import { aborted } from './errors.ts';
 import type { CallOptions } from './options.ts';
 

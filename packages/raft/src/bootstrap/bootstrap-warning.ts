@@ -1,4 +1,5 @@
-import { type ClusterId, wrongResult } from '@smalti/core';
+import type { ClusterId } from '@smalti/core';
+import { wrongResult } from '@smalti/core/internal';
 import type { GroupContext } from '../context/context.ts';
 
 /** Obtains the program's warning against an empty cluster, the option `bootstrapWarning`, and logs it. Bootstrap never waits for it. */

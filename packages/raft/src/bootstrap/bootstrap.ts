@@ -1,21 +1,13 @@
 import {
   type ClusterId,
   DecodeError,
-  decodeGenesis,
   type Entry,
   EntryKind,
-  encodeGenesis,
-  Framer,
-  type Genesis,
   type GroupId,
   type GroupLog,
   type Hasher,
   type Index,
-  keyOf,
   type Member,
-  memberId,
-  memberIncarnation,
-  membersOf,
   type PeerId,
   payloadOf,
   readFrames,
@@ -25,6 +17,16 @@ import {
   type Timer,
   toHex,
 } from '@smalti/core';
+import {
+  decodeGenesis,
+  encodeGenesis,
+  Framer,
+  type Genesis,
+  keyOf,
+  memberId,
+  memberIncarnation,
+  membersOf,
+} from '@smalti/core/internal';
 import type { FoundingStatus } from '../api/status.ts';
 import type { GroupContext } from '../context/context.ts';
 import type { RuntimeOptions } from '../context/runtime-options.ts';

@@ -1,11 +1,5 @@
-import {
-  type Clock,
-  type Discovery,
-  isAddress,
-  MAX_DISCOVERED_ADDRESSES,
-  type Timer,
-  wrongResult,
-} from '@smalti/core';
+import { type Clock, type Discovery, MAX_DISCOVERED_ADDRESSES, type Timer } from '@smalti/core';
+import { isAddress, wrongResult } from '@smalti/core/internal';
 import type { GroupContext } from '../context/context.ts';
 
 /** The timeout of one lookup, in milliseconds. */

@@ -1,15 +1,13 @@
 import {
   type Bond,
   type ClusterId,
-  DEFAULT_CALL_TIMEOUT_MS,
   type Discovery,
   type Member,
   type MemberKey,
-  memberId,
-  memberIncarnation,
   type Refusal,
   SmaltiError,
 } from '@smalti/core';
+import { DEFAULT_CALL_TIMEOUT_MS, memberId, memberIncarnation } from '@smalti/core/internal';
 import type { GroupMessage } from '@smalti/wire';
 import { callError, closed } from '../api/errors.ts';
 import type { CallOptions } from '../api/options.ts';

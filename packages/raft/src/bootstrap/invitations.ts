@@ -1,4 +1,5 @@
-import { type Bond, type ClusterId, type Index, type Member, memberId, type PeerId } from '@smalti/core';
+import type { Bond, ClusterId, Index, Member, PeerId } from '@smalti/core';
+import { memberId } from '@smalti/core/internal';
 import type { RestoreRecord } from '../api/restore-record.ts';
 import { Retry } from '../async/retry.ts';
 import type { GroupContext } from '../context/context.ts';

@@ -3,14 +3,13 @@ import {
   type BondCredentials,
   type ClusterId,
   type GroupId,
-  keyOf,
   type MemberKey,
-  membersOf,
   type PeerId,
   type PeerIdentity,
   type Refusal,
   SmaltiError,
 } from '@smalti/core';
+import { keyOf, membersOf } from '@smalti/core/internal';
 import { GROUP_PROTOCOL, type GroupMessage, OLDEST_GROUP_PROTOCOL } from '@smalti/wire';
 import type { CallOptions } from '../api/options.ts';
 import type { FoundingStatus } from '../api/status.ts';

@@ -1,12 +1,5 @@
-import {
-  type ClusterId,
-  type Entry,
-  Framer,
-  type GroupId,
-  type GroupLog,
-  type Hasher,
-  type LogStore,
-} from '@smalti/core';
+import type { ClusterId, Entry, GroupId, GroupLog, Hasher, LogStore } from '@smalti/core';
+import { Framer } from '@smalti/core/internal';
 import { awaitCallback } from '../async/await-callback.ts';
 
 /**

@@ -1,4 +1,5 @@
-import { type Clock, DEFAULT_CALL_TIMEOUT_MS, type Outcome, SmaltiError } from '@smalti/core';
+import { type Clock, type Outcome, SmaltiError } from '@smalti/core';
+import { DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
 import { clampRetryAfterMs, errorWithCause, Overloaded } from '../api/errors.ts';
 import type { ReadyOptions } from '../api/group.ts';
 import type { Limits } from '../api/options.ts';

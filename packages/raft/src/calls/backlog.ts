@@ -1,4 +1,5 @@
-import { type Clock, DEFAULT_CALL_TIMEOUT_MS, type Entry, type Index } from '@smalti/core';
+import type { Clock, Entry, Index } from '@smalti/core';
+import { DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
 import type { GroupLimits } from '../api/defaults.ts';
 import { clampRetryAfterMs, Overloaded } from '../api/errors.ts';
 import { entryMemoryBytes } from '../engine/log/entry-window.ts';

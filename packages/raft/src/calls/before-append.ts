@@ -1,4 +1,5 @@
-import { decodeEnvelope, type MemberKey, SmaltiError, type StateMachine } from '@smalti/core';
+import { type MemberKey, SmaltiError, type StateMachine } from '@smalti/core';
+import { decodeEnvelope } from '@smalti/core/internal';
 
 /**
  * A hook that a leader calls for each command just before it is appended, in log order.

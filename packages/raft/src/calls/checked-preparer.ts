@@ -1,4 +1,5 @@
-import { isThenable, missingMethod, PluginMismatch, synchronous, wrongResult } from '@smalti/core';
+import { PluginMismatch } from '@smalti/core';
+import { isThenable, missingMethod, synchronous, wrongResult } from '@smalti/core/internal';
 import type { CommandPreparer, MachineFork } from '../api/preparer.ts';
 
 /** Logs that a method has thrown, or has returned a wrong result. */

@@ -1,12 +1,6 @@
-import {
-  type CommandId,
-  type Index,
-  InFlightMap,
-  SESSION_IDLE_MS,
-  type SessionKey,
-  type SessionPlace,
-  sessionKeyOf,
-} from '@smalti/core';
+import type { Index, SessionPlace } from '@smalti/core';
+import { type CommandId, SESSION_IDLE_MS, type SessionKey, sessionKeyOf } from '@smalti/core/client-session';
+import { InFlightMap } from '@smalti/core/internal';
 import { sequenceUnassigned } from '../api/errors.ts';
 
 /**

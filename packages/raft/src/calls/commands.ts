@@ -1,21 +1,16 @@
 import {
   ByteWriter,
-  type CommandId,
   type Cursor,
-  DEFAULT_CALL_TIMEOUT_MS,
-  encodeEnvelope,
   type Index,
-  InFlightMap,
   invariant,
   type Outcome,
   onAbort,
-  type SessionKey,
   type SessionPlace,
   type SmaltiError,
-  sessionKeyAt,
-  sessionKeyOf,
   type Term,
 } from '@smalti/core';
+import { type CommandId, type SessionKey, sessionKeyAt, sessionKeyOf } from '@smalti/core/client-session';
+import { DEFAULT_CALL_TIMEOUT_MS, encodeEnvelope, InFlightMap } from '@smalti/core/internal';
 import {
   aborted,
   commandOvertaken,

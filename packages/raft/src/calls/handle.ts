@@ -2,13 +2,11 @@ import {
   type AnyCheckedMachine,
   type Codec,
   type Cursor,
-  copyOf,
-  DEFAULT_CALL_TIMEOUT_MS,
-  isBytes,
   type Outcome,
   SmaltiError,
   type StateMachine,
 } from '@smalti/core';
+import { copyOf, DEFAULT_CALL_TIMEOUT_MS, isBytes } from '@smalti/core/internal';
 import { callError, handleClosed } from '../api/errors.ts';
 import type {
   Answer,

@@ -1,4 +1,6 @@
-import { decodeEnvelope, type EntryDraft, EntryKind, type SessionKey } from '@smalti/core';
+import { EntryKind } from '@smalti/core';
+import type { SessionKey } from '@smalti/core/client-session';
+import { decodeEnvelope, type EntryDraft } from '@smalti/core/internal';
 import { MAX_BATCH_BYTES } from '../api/defaults.ts';
 import type { Capacity } from './backlog.ts';
 import type { PreparedRound } from './prepared-round.ts';

@@ -1,12 +1,10 @@
+import { type Codec, type Index, RejectCommand } from '@smalti/core';
 import {
-  type Codec,
   type CommandEnvelope,
   decodeEnvelope,
   encodeEnvelope,
-  type Index,
-  RejectCommand,
   type SessionCommand,
-} from '@smalti/core';
+} from '@smalti/core/internal';
 import { MAX_BATCH_BYTES } from '../api/defaults.ts';
 import type { CommandPreparer, PreparationLimits } from '../api/preparer.ts';
 import type { GroupContext } from '../context/context.ts';

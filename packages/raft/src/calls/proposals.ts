@@ -1,12 +1,5 @@
-import {
-  type EntryDraft,
-  EntryKind,
-  type Index,
-  type MemberKey,
-  ownPieces,
-  type SmaltiError,
-  type Term,
-} from '@smalti/core';
+import { EntryKind, type Index, type MemberKey, type SmaltiError, type Term } from '@smalti/core';
+import { type EntryDraft, ownPieces } from '@smalti/core/internal';
 import { MAX_BATCH_BYTES, MAX_BATCH_ENTRIES } from '../api/defaults.ts';
 import type { GroupContext } from '../context/context.ts';
 import type { Backlog, Capacity } from './backlog.ts';

@@ -1,4 +1,5 @@
-import { DEFAULT_CALL_TIMEOUT_MS, type Index, onAbort, type SmaltiError } from '@smalti/core';
+import { type Index, onAbort, type SmaltiError } from '@smalti/core';
+import { DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
 import { aborted, readTimedOut } from '../api/errors.ts';
 import type { CallOptions } from '../api/options.ts';
 import type { GroupContext } from '../context/context.ts';

@@ -1,16 +1,6 @@
-import {
-  type ByteWriter,
-  type CommandId,
-  encodeEnvelope,
-  type Index,
-  MAX_RUN_PARTS,
-  type SessionKey,
-  type SessionPlace,
-  SmaltiError,
-  sessionIdOf,
-  type Term,
-  toClientSessionId,
-} from '@smalti/core';
+import { type ByteWriter, type Index, type SessionPlace, SmaltiError, type Term } from '@smalti/core';
+import { type CommandId, type SessionKey, sessionIdOf, toClientSessionId } from '@smalti/core/client-session';
+import { encodeEnvelope, MAX_RUN_PARTS } from '@smalti/core/internal';
 import { type GroupLimits, largeCommandBytes } from '../api/defaults.ts';
 import { callError } from '../api/errors.ts';
 import { type ClientSession, OwnSession, type Waiter } from './client-sessions.ts';

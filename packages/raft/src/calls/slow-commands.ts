@@ -1,14 +1,11 @@
+import { EntryKind, type Index, type Term, type Timer } from '@smalti/core';
 import {
   DEFAULT_CALL_TIMEOUT_MS,
   decodeEnvelope,
   type EntryDraft,
-  EntryKind,
   encodeEnvelope,
-  type Index,
   type SessionCommand,
-  type Term,
-  type Timer,
-} from '@smalti/core';
+} from '@smalti/core/internal';
 import { LARGE_COMMAND_FACTOR } from '../api/defaults.ts';
 import type { GroupContext } from '../context/context.ts';
 import type { ProposalPosition } from '../engine/io.ts';

@@ -1,4 +1,4 @@
-import type { EntryDraft } from '@smalti/core';
+import type { EntryDraft } from '@smalti/core/internal';
 import type { LimitedWarnings } from './limited-warnings.ts';
 import type { PeerVersions } from './peer-versions.ts';
 import type { SyncPort } from './port.ts';

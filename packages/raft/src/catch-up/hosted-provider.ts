@@ -1,6 +1,5 @@
 import {
   type AnyStateMachine,
-  CheckedSnapshot,
   type Cursor,
   EntryKind,
   type Index,
@@ -11,6 +10,7 @@ import {
   type SyncProvider,
   type SyncProviderContext,
 } from '@smalti/core';
+import { CheckedSnapshot } from '@smalti/core/internal';
 import type { AnyStateSync } from '../api/sync.ts';
 import { createContext } from './contexts.ts';
 import { errorMessage } from './errors.ts';

@@ -4,8 +4,6 @@ import type {
   ChunkName,
   Cursor,
   Entry,
-  EntryDraft,
-  Framer,
   GroupId,
   Index,
   LogView,
@@ -16,6 +14,7 @@ import type {
   SnapshotStore,
   SyncTiming,
 } from '@smalti/core';
+import type { EntryDraft, Framer } from '@smalti/core/internal';
 import type { GroupContext } from '../context/context.ts';
 import type { SessionView } from '../engine/view.ts';
 

@@ -1,11 +1,5 @@
-import {
-  type Anchor,
-  type Entry,
-  type Index,
-  type SmaltiError,
-  type StoreCallback,
-  toChunkName,
-} from '@smalti/core';
+import type { Anchor, Entry, Index, SmaltiError, StoreCallback } from '@smalti/core';
+import { toChunkName } from '@smalti/core/checkpoint';
 import { MAX_APPEND_BYTES, MAX_APPENDS } from './bounds.ts';
 import { refused } from './errors.ts';
 import type { EngineSession } from './port.ts';

@@ -2,7 +2,6 @@ import {
   type Cursor,
   type Entry,
   type EntryKind,
-  type Framer,
   type Index,
   joinFrames,
   type LogView,
@@ -11,6 +10,7 @@ import {
   showCursor,
   type Term,
 } from '@smalti/core';
+import type { Framer } from '@smalti/core/internal';
 import { errorMessage, refused } from './errors.ts';
 import type { EngineSession } from './port.ts';
 

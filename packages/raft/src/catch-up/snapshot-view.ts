@@ -1,12 +1,12 @@
-import {
-  type ChunkName,
-  type SmaltiError,
-  type SnapshotStore,
-  type SnapshotView,
-  type SnapshotWriter,
-  type StoreCallback,
-  toChunkName,
+import type {
+  ChunkName,
+  SmaltiError,
+  SnapshotStore,
+  SnapshotView,
+  SnapshotWriter,
+  StoreCallback,
 } from '@smalti/core';
+import { toChunkName } from '@smalti/core/checkpoint';
 import { MAX_CHUNK_READS, MAX_LEASE_MS, MAX_LEASES, MAX_PUT_BYTES, MAX_PUTS } from './bounds.ts';
 import { refused } from './errors.ts';
 import type { SyncPort } from './port.ts';

@@ -1,11 +1,5 @@
-import {
-  type Codec,
-  checkDescriptor,
-  checkedCodec,
-  missingMethod,
-  SmaltiError,
-  synchronous,
-} from '@smalti/core';
+import { type Codec, SmaltiError } from '@smalti/core';
+import { checkDescriptor, checkedCodec, missingMethod, synchronous } from '@smalti/core/internal';
 import type { AnyStateSync } from '../api/sync.ts';
 import { MAX_STRATEGIES, MAX_VERSIONS } from './bounds.ts';
 import type { SyncOffer } from './port.ts';

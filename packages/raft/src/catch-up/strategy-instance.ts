@@ -1,4 +1,5 @@
-import { isThenable, type Settled, type Timer } from '@smalti/core';
+import type { Settled, Timer } from '@smalti/core';
+import { isThenable } from '@smalti/core/internal';
 import {
   MAX_INBOX_BYTES,
   MAX_PENDING_PROMISES,

@@ -1,12 +1,5 @@
-import {
-  type Cursor,
-  type Entry,
-  type EntryDraft,
-  type Index,
-  ORIGIN,
-  type PeerId,
-  SmaltiError,
-} from '@smalti/core';
+import { type Cursor, type Entry, type Index, ORIGIN, type PeerId, SmaltiError } from '@smalti/core';
+import type { EntryDraft } from '@smalti/core/internal';
 import type { AnyStateSync, SyncStatus } from '../api/sync.ts';
 import type { SyncSessionEvent } from '../driver/driver.ts';
 import type { SessionEnd } from '../engine/io.ts';

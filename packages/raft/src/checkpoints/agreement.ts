@@ -1,18 +1,20 @@
 import {
   backoffMs,
-  type CheckpointFormat,
-  type CheckpointOutcome,
   type ChunkName,
   type Configuration,
-  type EntryDraft,
   EntryKind,
-  encodeMarker,
-  encodeOutcome,
   type Index,
-  type Marker,
   type MemberKey,
   type Term,
 } from '@smalti/core';
+import {
+  type CheckpointFormat,
+  type CheckpointOutcome,
+  encodeMarker,
+  encodeOutcome,
+  type Marker,
+} from '@smalti/core/checkpoint';
+import type { EntryDraft } from '@smalti/core/internal';
 import type { GroupContext } from '../context/context.ts';
 import { hasQuorum, quorumIsLost, votersOf } from '../engine/state/quorum.ts';
 import type { MemberReports } from '../members/member-reports.ts';

@@ -1,20 +1,22 @@
 import {
-  type CheckpointCutterOptions,
-  type CheckpointFormat,
-  type CheckpointHeader,
   type Cursor,
   type Entry,
   type GroupLog,
   type Hasher,
-  type ItemSource,
   invariant,
-  itemSource,
-  type Marker,
-  type SessionTable,
   type Snapshot,
   type SnapshotStateMachine,
-  StateSection,
 } from '@smalti/core';
+import {
+  type CheckpointCutterOptions,
+  type CheckpointFormat,
+  type CheckpointHeader,
+  type ItemSource,
+  itemSource,
+  type Marker,
+  StateSection,
+} from '@smalti/core/checkpoint';
+import type { SessionTable } from '@smalti/core/client-session';
 import type { GenesisEntry } from '../bootstrap/bootstrap.ts';
 
 /** An immutable snapshot of this replica's state, right after an entry was applied. */

@@ -1,25 +1,27 @@
 import {
   type Anchor,
-  type CheckpointRoot,
   type ChunkName,
   type Clock,
-  DamagedChunk,
   DecodeError,
   type Entry,
   type Hasher,
   type ItemCursor,
-  openRoot,
   type Scheduler,
   SmaltiError,
   type SnapshotItem,
   type SnapshotStore,
-  StateSection,
   sameCursor,
   showCursor,
+} from '@smalti/core';
+import {
+  type CheckpointRoot,
+  DamagedChunk,
+  openRoot,
+  StateSection,
   type Walk,
   type WalkAnswer,
   walkTree,
-} from '@smalti/core';
+} from '@smalti/core/checkpoint';
 import { call, nextTurn, type Steps } from '@smalti/core/steps';
 import { type GenesisEntry, openGenesisEntry } from '../bootstrap/bootstrap.ts';
 import { decodeEntryConfiguration } from '../engine/log/log.ts';

@@ -1,9 +1,6 @@
 import {
-  type CheckpointBase,
-  CheckpointCutter,
   type ChunkName,
   type Cursor,
-  type CutCheckpoint,
   type Manifest,
   SmaltiError,
   type SnapshotLease,
@@ -11,6 +8,7 @@ import {
   sameCursor,
   type Timer,
 } from '@smalti/core';
+import { type CheckpointBase, CheckpointCutter, type CutCheckpoint } from '@smalti/core/checkpoint';
 import { call, run, type Steps, TimeSlice, yieldToForeground } from '@smalti/core/steps';
 import type { GroupContext } from '../context/context.ts';
 import type { CapturedState } from './capture.ts';

@@ -1,26 +1,27 @@
 import {
   type Anchor,
-  CHECKPOINT_VERSION,
-  type CheckpointOutcome,
   type ChunkName,
   type Cursor,
-  decodeMarker,
-  decodeOutcome,
   type Entry,
   EntryKind,
   type GroupLog,
   type Index,
   type Manifest,
-  type Marker,
   type MemberKey,
-  memberId,
-  memberIncarnation,
   ORIGIN,
   payloadOf,
   SmaltiError,
   sameCursor,
   type Timer,
 } from '@smalti/core';
+import {
+  CHECKPOINT_VERSION,
+  type CheckpointOutcome,
+  decodeMarker,
+  decodeOutcome,
+  type Marker,
+} from '@smalti/core/checkpoint';
+import { memberId, memberIncarnation } from '@smalti/core/internal';
 import { run } from '@smalti/core/steps';
 import type { CheckpointReport } from '@smalti/wire';
 import type { CheckedCheckpoints } from '../api/checkpoint-options.ts';

@@ -1,17 +1,15 @@
 import {
   type Anchor,
-  type CheckpointHeader,
-  type CheckpointOutcome,
   type ChunkName,
   type Configuration,
   type Cursor,
   type Entry,
   EntryKind,
   type Index,
-  type Marker,
   ORIGIN,
   sameCursor,
 } from '@smalti/core';
+import type { CheckpointHeader, CheckpointOutcome, Marker } from '@smalti/core/checkpoint';
 import { decodeEntryConfiguration } from '../engine/log/log.ts';
 
 /** A checkpoint marker entry whose outcome is not applied yet. */

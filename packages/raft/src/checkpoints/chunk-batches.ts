@@ -1,4 +1,5 @@
-import { type ChunkMemory, type ChunkName, type CutChunk, ReusedChunkMemory } from '@smalti/core';
+import type { ChunkName } from '@smalti/core';
+import { type ChunkMemory, type CutChunk, ReusedChunkMemory } from '@smalti/core/checkpoint';
 import { run, type Steps } from '@smalti/core/steps';
 
 /** Collects new chunks in one batch while the previous batch is being written, so that hashing and disk writes overlap. */

@@ -1,13 +1,5 @@
-import {
-  type ChunkName,
-  type Clock,
-  DamagedChunk,
-  type Hasher,
-  isNameOf,
-  reach,
-  type Scheduler,
-  type SnapshotStore,
-} from '@smalti/core';
+import type { ChunkName, Clock, Hasher, Scheduler, SnapshotStore } from '@smalti/core';
+import { DamagedChunk, isNameOf, reach } from '@smalti/core/checkpoint';
 import { type Steps, yieldToForeground } from '@smalti/core/steps';
 import { getChunks } from './checkpoint-reader.ts';
 

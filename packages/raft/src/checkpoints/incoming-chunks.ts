@@ -1,11 +1,5 @@
-import {
-  type ChunkName,
-  type Clock,
-  isCachedAsVerified,
-  type Scheduler,
-  type SnapshotStore,
-  type StoreCallback,
-} from '@smalti/core';
+import type { ChunkName, Clock, Scheduler, SnapshotStore, StoreCallback } from '@smalti/core';
+import { isCachedAsVerified } from '@smalti/core/checkpoint';
 import { TimeSlice } from '@smalti/core/steps';
 
 /** The maximum bytes of chunks held in memory for the reader. Further chunks are read from the store. */

@@ -1,20 +1,16 @@
 import {
   type Anchor,
-  type CheckpointRoot,
   type CheckpointView,
-  type CheckpointViews,
   type Entry,
   invariant,
-  machineError,
   ORIGIN,
-  SessionTable,
-  SessionTableReader,
   SmaltiError,
   type Snapshot,
   type SnapshotStateMachine,
-  StateSection,
-  versionsOf,
 } from '@smalti/core';
+import { type CheckpointRoot, StateSection } from '@smalti/core/checkpoint';
+import { SessionTable, SessionTableReader } from '@smalti/core/client-session';
+import { type CheckpointViews, machineError, versionsOf } from '@smalti/core/internal';
 import type { Steps } from '@smalti/core/steps';
 import type { GenesisEntry } from '../bootstrap/bootstrap.ts';
 import type { InstallableState } from '../machine/machine-calls.ts';

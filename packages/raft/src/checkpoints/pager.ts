@@ -1,14 +1,12 @@
 import {
   type AnyCheckedMachine,
   type ChunkName,
-  DamagedChunk,
   type Index,
-  machineError,
   SmaltiError,
   type SnapshotStore,
-  StateSection,
-  type StoredCheckpoint,
 } from '@smalti/core';
+import { DamagedChunk, StateSection } from '@smalti/core/checkpoint';
+import { machineError, type StoredCheckpoint } from '@smalti/core/internal';
 import { run } from '@smalti/core/steps';
 import type { Paging } from '../api/checkpoint-options.ts';
 import type { PagingStatus } from '../api/checkpoints.ts';

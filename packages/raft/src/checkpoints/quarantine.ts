@@ -1,12 +1,5 @@
-import {
-  type Anchor,
-  type ChunkName,
-  type Cursor,
-  type Index,
-  keyOf,
-  SmaltiError,
-  showCursor,
-} from '@smalti/core';
+import { type Anchor, type ChunkName, type Cursor, type Index, SmaltiError, showCursor } from '@smalti/core';
+import { keyOf } from '@smalti/core/internal';
 import { type QuarantineReason, quarantinedError } from '../api/errors.ts';
 import type { GroupContext } from '../context/context.ts';
 import type { Driver } from '../driver/driver.ts';

@@ -1,21 +1,18 @@
 import {
   type Anchor,
-  CheckpointCutter,
   DecodeError,
   type GroupLog,
   type Index,
-  itemSource,
   type Manifest,
-  membersOf,
   type PeerId,
   SmaltiError,
   type SnapshotStore,
-  StateSection,
   type StoreCallback,
   showCursor,
   type Term,
-  versionsOf,
 } from '@smalti/core';
+import { CheckpointCutter, itemSource, StateSection } from '@smalti/core/checkpoint';
+import { membersOf, versionsOf } from '@smalti/core/internal';
 import { call, run, type Steps } from '@smalti/core/steps';
 import { type GenesisEntry, openGenesisEntry } from '../bootstrap/bootstrap.ts';
 import { decodeEntryConfiguration } from '../engine/log/log.ts';

@@ -1,15 +1,14 @@
 import {
   type Anchor,
   DecodeError,
-  decodeMachineVersion,
-  decodeOutcome,
   type Entry,
   EntryKind,
   type GroupLog,
   type Index,
-  type KnownVersions,
   payloadOf,
 } from '@smalti/core';
+import { decodeOutcome } from '@smalti/core/checkpoint';
+import { decodeMachineVersion, type KnownVersions } from '@smalti/core/internal';
 import { call, type Steps } from '@smalti/core/steps';
 
 /** The number of bytes of log entries to read in one batch. */

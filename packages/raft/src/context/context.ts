@@ -1,13 +1,5 @@
-import type {
-  Configuration,
-  Cursor,
-  Entry,
-  EntryDraft,
-  Index,
-  MemberKey,
-  SmaltiError,
-  Term,
-} from '@smalti/core';
+import type { Configuration, Cursor, Entry, Index, MemberKey, SmaltiError, Term } from '@smalti/core';
+import type { EntryDraft } from '@smalti/core/internal';
 import type { GroupMessage } from '@smalti/wire';
 import type { GroupLimits } from '../api/defaults.ts';
 import type { Platform } from '../api/options.ts';

@@ -5,8 +5,6 @@ import {
   type Configuration,
   type Cursor,
   type Entry,
-  type EntryDraft,
-  type Framer,
   type GroupLog,
   type Index,
   InvariantError,
@@ -17,6 +15,7 @@ import {
   type Term,
   type Timer,
 } from '@smalti/core';
+import type { EntryDraft, Framer } from '@smalti/core/internal';
 import type { ClockStatus } from '../api/status.ts';
 import { Retry } from '../async/retry.ts';
 import type { Consensus } from '../context/context.ts';

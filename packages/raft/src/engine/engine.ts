@@ -1,13 +1,5 @@
-import {
-  type Anchor,
-  type Configuration,
-  type Cursor,
-  type Entry,
-  type Index,
-  type MemberKey,
-  type Term,
-  unreachable,
-} from '@smalti/core';
+import type { Anchor, Configuration, Cursor, Entry, Index, MemberKey, Term } from '@smalti/core';
+import { unreachable } from '@smalti/core/internal';
 import {
   campaign,
   countOwnVote,

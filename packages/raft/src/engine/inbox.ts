@@ -1,4 +1,5 @@
-import { type Index, type MemberKey, unreachable } from '@smalti/core';
+import type { Index, MemberKey } from '@smalti/core';
+import { unreachable } from '@smalti/core/internal';
 import { isDoubtful } from './elections/doubt.ts';
 import {
   becomeFollower,

@@ -3,13 +3,13 @@ import type {
   Configuration,
   Cursor,
   Entry,
-  EntryDraft,
   HardState,
   Index,
   LogExtent,
   MemberKey,
   Term,
 } from '@smalti/core';
+import type { EntryDraft } from '@smalti/core/internal';
 import type { ConfigurationAt } from './log/log.ts';
 import type { ChangeRefusal, ConfigurationChange } from './membership/membership.ts';
 import type { Message } from './messages.ts';

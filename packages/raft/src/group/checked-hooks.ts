@@ -1,14 +1,6 @@
 /* Checks of the functions that a program passes to `join`. A mistake in one of them is logged with its name, and changes nothing. */
-import {
-  isAddress,
-  isThenable,
-  type Logger,
-  missingMethod,
-  synchronous,
-  toIncarnation,
-  toPeerId,
-  wrongResult,
-} from '@smalti/core';
+import { type Logger, toIncarnation, toPeerId } from '@smalti/core';
+import { isAddress, isThenable, missingMethod, synchronous, wrongResult } from '@smalti/core/internal';
 import type { DivergedStateSaver } from '../api/checkpoints.ts';
 import type { JoinOptions } from '../api/group.ts';
 import type { MembershipPolicy } from '../api/membership-policy.ts';

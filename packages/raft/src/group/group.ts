@@ -1,7 +1,5 @@
 import {
-  type ClientSessionId,
   type Clock,
-  type CommandId,
   type CommittedLog,
   type Cursor,
   type Entry,
@@ -10,11 +8,15 @@ import {
   isSnapshotStateMachine,
   type SmaltiError,
   type StateMachine,
+  toIndex,
+} from '@smalti/core';
+import {
+  type ClientSessionId,
+  type CommandId,
   sessionIdOf,
   sessionKeyOf,
   toClientSessionId,
-  toIndex,
-} from '@smalti/core';
+} from '@smalti/core/client-session';
 import type { Checkpoints, TakenCheckpoint } from '../api/checkpoints.ts';
 import { callError, errorWithCause, indexPassed } from '../api/errors.ts';
 import type { EventOptions, GroupEvent } from '../api/events.ts';

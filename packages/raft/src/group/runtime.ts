@@ -3,9 +3,7 @@ import {
   type Bond,
   type ClusterId,
   type Cursor,
-  checkOptionsObject,
   type Entry,
-  type EntryDraft,
   type GroupId,
   type MemberKey,
   memberKey,
@@ -13,8 +11,8 @@ import {
   type PeerId,
   SmaltiError,
   type TransportGroup,
-  versionsOf,
 } from '@smalti/core';
+import { checkOptionsObject, type EntryDraft, versionsOf } from '@smalti/core/internal';
 import type { GroupMessage } from '@smalti/wire';
 import type { GroupLimits } from '../api/defaults.ts';
 import {

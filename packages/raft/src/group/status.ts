@@ -1,14 +1,5 @@
-import {
-  type Index,
-  keyOf,
-  type MemberKey,
-  memberId,
-  memberIncarnation,
-  membersOf,
-  ORIGIN,
-  SmaltiError,
-  versionsOf,
-} from '@smalti/core';
+import { type Index, type MemberKey, ORIGIN, SmaltiError } from '@smalti/core';
+import { keyOf, memberId, memberIncarnation, membersOf, versionsOf } from '@smalti/core/internal';
 import { quarantinedError } from '../api/errors.ts';
 import type { MemoryUse } from '../api/memory.ts';
 import type { MachineFailureStatus } from '../api/skips.ts';

@@ -1,4 +1,5 @@
-import { EntryKind, type GroupLog, type Index, type LogView, membersOf } from '@smalti/core';
+import { EntryKind, type GroupLog, type Index, type LogView } from '@smalti/core';
+import { membersOf } from '@smalti/core/internal';
 import { DrivenSession } from '../catch-up/engine-session.ts';
 import type { SyncPort } from '../catch-up/port.ts';
 import { guardedMachine } from '../machine/guarded-machine.ts';

@@ -1,15 +1,12 @@
 import {
   type AnyStateMachine,
-  decodeGenesis,
-  decodeMachineVersion,
   type Entry,
   EntryKind,
-  type KnownVersions,
   PluginMismatch,
   payloadOf,
   SmaltiError,
-  versionsOf,
 } from '@smalti/core';
+import { decodeGenesis, decodeMachineVersion, type KnownVersions, versionsOf } from '@smalti/core/internal';
 
 /** @throws PluginMismatch `PLUGIN_MISMATCH` if the state machine declares invalid versions. */
 export function checkVersions(machine: AnyStateMachine): void {

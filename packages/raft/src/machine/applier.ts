@@ -2,35 +2,39 @@ import {
   type AnyCheckedMachine,
   type ApplyContext,
   type Clock,
-  type CommandEnvelope,
   type Cursor,
-  decodeEnvelope,
-  decodeTrusted,
   type Entry,
   EntryKind,
-  type EntryName,
-  encodeResults,
-  FRAME_HEADER_BYTES,
-  type Framer,
   type GroupId,
   type GroupLog,
   type Index,
-  isKnownKind,
   type NetworkId,
-  NO_RESULTS,
-  nameOfEntry,
   ORIGIN,
   payloadOf,
   RejectCommand,
-  type SessionFill,
   type SessionPlace,
+  SmaltiError,
+} from '@smalti/core';
+import {
+  encodeResults,
+  NO_RESULTS,
   SessionTable,
   type SessionVerdict,
-  SKIPPED_REASON,
-  SmaltiError,
   UNWRITTEN_RESULTS,
+} from '@smalti/core/client-session';
+import {
+  type CommandEnvelope,
+  decodeEnvelope,
+  decodeTrusted,
+  type EntryName,
+  FRAME_HEADER_BYTES,
+  type Framer,
+  isKnownKind,
+  nameOfEntry,
+  type SessionFill,
+  SKIPPED_REASON,
   violated,
-} from '@smalti/core';
+} from '@smalti/core/internal';
 import type { Platform } from '../api/options.ts';
 import type { Driver } from '../driver/driver.ts';
 import { decodeCalendarLead } from '../engine/time/calendar.ts';

@@ -1,20 +1,15 @@
+import { EntryKind, type Index, invariant, type MemberKey, SmaltiError, showCursor } from '@smalti/core';
 import {
   DEFAULT_CALL_TIMEOUT_MS,
-  EntryKind,
   type EntryName,
   encodeSkip,
-  type Index,
-  invariant,
   isSkipReason,
   keyOf,
   MAX_SKIP_REASON_BYTES,
-  type MemberKey,
   memberId,
   membersOf,
-  SmaltiError,
   sameEntry,
-  showCursor,
-} from '@smalti/core';
+} from '@smalti/core/internal';
 import { callError, skipRefused } from '../api/errors.ts';
 import type { MachineFailureStatus, SkipOptions, SkippedCommand } from '../api/skips.ts';
 import { resolveImmediately, waitFor } from '../api/wait-for.ts';

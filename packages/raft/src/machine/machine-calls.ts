@@ -1,18 +1,19 @@
-import type { CheckpointRoot, CheckpointView, Cursor, SessionTable } from '@smalti/core';
 import {
   type AnyCheckedMachine,
   type ApplyContext,
+  type CheckpointView,
+  type Cursor,
   invariant,
   isSnapshotStateMachine,
   type Logger,
-  machineError,
   RejectCommand,
   SmaltiError,
   type Snapshot,
   type StateMachine,
-  StateSection,
 } from '@smalti/core';
-import { diagnosticsOf } from '@smalti/core/internal';
+import { type CheckpointRoot, StateSection } from '@smalti/core/checkpoint';
+import type { SessionTable } from '@smalti/core/client-session';
+import { diagnosticsOf, machineError } from '@smalti/core/internal';
 
 /**
  * Applies commands in order, with `applyBatch` if the state machine has it.

@@ -1,12 +1,5 @@
-import type {
-  Codec,
-  Cursor,
-  SessionKey,
-  SessionPlace,
-  SessionTable,
-  SessionVerdict,
-  Term,
-} from '@smalti/core';
+import type { Codec, Cursor, SessionPlace, Term } from '@smalti/core';
+import type { SessionKey, SessionTable, SessionVerdict } from '@smalti/core/client-session';
 import { decodeStoredResults } from './result-copies.ts';
 
 /** A request from this node, with the reads of its handle that must be answered before it is applied. */

@@ -1,4 +1,6 @@
-import { decodeResults, decodeTrusted, type RejectCommand, type StateMachine } from '@smalti/core';
+import type { RejectCommand, StateMachine } from '@smalti/core';
+import { decodeResults } from '@smalti/core/client-session';
+import { decodeTrusted } from '@smalti/core/internal';
 import { callError } from '../api/errors.ts';
 
 type Machine<Result> = Pick<StateMachine<never, never, Result>, 'results' | 'freshResults'>;

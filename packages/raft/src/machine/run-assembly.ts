@@ -1,4 +1,5 @@
-import { ByteWriter, type Cursor, type Entry, type PlainCommand, type SessionCommand } from '@smalti/core';
+import { ByteWriter, type Cursor, type Entry } from '@smalti/core';
+import type { PlainCommand, SessionCommand } from '@smalti/core/internal';
 
 /** A standalone command, or one command of an atomic run. */
 export type RunPart = PlainCommand | SessionCommand;

@@ -2,20 +2,17 @@ import {
   type Anchor,
   type ChunkName,
   type Cursor,
-  decodeOutcome,
-  decodeSkip,
   type Entry,
   EntryKind,
   type GroupLog,
   type Index,
-  nameOfEntry,
   payloadOf,
   type Scheduler,
-  type Skip,
   SmaltiError,
   sameCursor,
-  sameEntry,
 } from '@smalti/core';
+import { decodeOutcome } from '@smalti/core/checkpoint';
+import { decodeSkip, nameOfEntry, type Skip, sameEntry } from '@smalti/core/internal';
 import type { Consensus } from '../context/context.ts';
 
 /** The number of bytes of log entries to read in one batch. */

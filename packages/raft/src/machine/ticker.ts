@@ -1,11 +1,5 @@
-import {
-  type Cursor,
-  type Entry,
-  type EntryDraft,
-  EntryKind,
-  type StateMachine,
-  type Timer,
-} from '@smalti/core';
+import { type Cursor, type Entry, EntryKind, type StateMachine, type Timer } from '@smalti/core';
+import type { EntryDraft } from '@smalti/core/internal';
 import type { GroupContext } from '../context/context.ts';
 import { encodeCalendarLead } from '../engine/time/calendar.ts';
 

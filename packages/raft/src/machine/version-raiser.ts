@@ -1,12 +1,5 @@
-import {
-  EntryKind,
-  encodeMachineVersion,
-  type Index,
-  keyOf,
-  type MemberKey,
-  membersOf,
-  type Term,
-} from '@smalti/core';
+import { EntryKind, type Index, type MemberKey, type Term } from '@smalti/core';
+import { encodeMachineVersion, keyOf, membersOf } from '@smalti/core/internal';
 import type { Retry } from '../async/retry.ts';
 import type { GroupContext } from '../context/context.ts';
 import type { MemberReports } from '../members/member-reports.ts';

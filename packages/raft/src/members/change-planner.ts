@@ -3,12 +3,10 @@ import {
   type ConfigurationExtension,
   DEFAULT_BOND_LIMITS,
   type Index,
-  keyOf,
   type Member,
   type MemberKey,
-  memberId,
-  membersOf,
 } from '@smalti/core';
+import { keyOf, memberId, membersOf } from '@smalti/core/internal';
 import { Retry } from '../async/retry.ts';
 import type { GroupContext } from '../context/context.ts';
 import type { RuntimeOptions } from '../context/runtime-options.ts';

@@ -1,11 +1,5 @@
-import {
-  DEFAULT_CALL_TIMEOUT_MS,
-  type Index,
-  keyOf,
-  type MemberKey,
-  membersOf,
-  SmaltiError,
-} from '@smalti/core';
+import { type Index, type MemberKey, SmaltiError } from '@smalti/core';
+import { DEFAULT_CALL_TIMEOUT_MS, keyOf, membersOf } from '@smalti/core/internal';
 import { callError } from '../api/errors.ts';
 import type { LeaveOptions } from '../api/members.ts';
 import { Retry } from '../async/retry.ts';

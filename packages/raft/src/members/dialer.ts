@@ -1,4 +1,5 @@
-import { type Configuration, membersOf, type PeerId, type TransportGroup } from '@smalti/core';
+import type { Configuration, PeerId, TransportGroup } from '@smalti/core';
+import { membersOf } from '@smalti/core/internal';
 
 /** The maximum number of addresses learned from peers. */
 const MAX_LEARNED_ADDRESSES = 64;

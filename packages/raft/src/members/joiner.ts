@@ -1,4 +1,5 @@
-import { type Index, keyOf, memberId, memberIncarnation, membersOf, type SmaltiError } from '@smalti/core';
+import type { Index, SmaltiError } from '@smalti/core';
+import { keyOf, memberId, memberIncarnation, membersOf } from '@smalti/core/internal';
 import { Retry } from '../async/retry.ts';
 import type { GroupContext } from '../context/context.ts';
 import type { RuntimeOptions } from '../context/runtime-options.ts';

@@ -1,4 +1,5 @@
-import { DecodeError, isAddress, memberKey, type Preference, toIncarnation, toPeerId } from '@smalti/core';
+import { DecodeError, memberKey, type Preference, toIncarnation, toPeerId } from '@smalti/core';
+import { isAddress } from '@smalti/core/internal';
 import type * as wire from '@smalti/wire';
 import type { MemberChange } from '../engine/membership/membership.ts';
 

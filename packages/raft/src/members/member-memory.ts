@@ -1,4 +1,5 @@
-import { type Bond, type MemberKey, memberId, type PeerId, SmaltiError } from '@smalti/core';
+import { type Bond, type MemberKey, type PeerId, SmaltiError } from '@smalti/core';
+import { memberId } from '@smalti/core/internal';
 import type { Memory } from '@smalti/wire';
 import type { FreeMemory, GroupMemory, MemoryUse } from '../api/memory.ts';
 import type { GroupContext } from '../context/context.ts';

@@ -1,4 +1,5 @@
-import { type Bond, keyOf, membersOf, type PeerId, SmaltiError } from '@smalti/core';
+import { type Bond, type PeerId, SmaltiError } from '@smalti/core';
+import { keyOf, membersOf } from '@smalti/core/internal';
 import { type GroupMessage, MAX_QUESTION_BYTES } from '@smalti/wire';
 import type { Answerer, GroupQuestions } from '../api/questions.ts';
 import type { GroupContext } from '../context/context.ts';

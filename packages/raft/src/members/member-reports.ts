@@ -1,4 +1,5 @@
-import { type ChunkName, type EntryName, type Index, type MemberKey, sameEntry } from '@smalti/core';
+import type { ChunkName, Index, MemberKey } from '@smalti/core';
+import { type EntryName, sameEntry } from '@smalti/core/internal';
 import type { CheckpointReport } from '@smalti/wire';
 import type { GroupContext } from '../context/context.ts';
 

@@ -1,15 +1,5 @@
-import {
-  type Configuration,
-  DEFAULT_CALL_TIMEOUT_MS,
-  type Index,
-  keyOf,
-  type MemberKey,
-  memberId,
-  membersOf,
-  type PeerId,
-  SmaltiError,
-  wrongResult,
-} from '@smalti/core';
+import { type Configuration, type Index, type MemberKey, type PeerId, SmaltiError } from '@smalti/core';
+import { DEFAULT_CALL_TIMEOUT_MS, keyOf, memberId, membersOf, wrongResult } from '@smalti/core/internal';
 import { type GroupMessage, MAX_ADDRESSES } from '@smalti/wire';
 import { errorWithCause } from '../api/errors.ts';
 import type { CallOptions } from '../api/options.ts';

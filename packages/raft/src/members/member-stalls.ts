@@ -1,4 +1,5 @@
-import { backoffMs, type Index, keyOf, type MemberKey, memberId } from '@smalti/core';
+import { backoffMs, type Index, type MemberKey } from '@smalti/core';
+import { keyOf, memberId } from '@smalti/core/internal';
 import type { StallStatus } from '../api/status.ts';
 import { Retry } from '../async/retry.ts';
 import type { GroupContext } from '../context/context.ts';

@@ -1,15 +1,13 @@
 import {
   type ClusterId,
   type Index,
-  isAddress,
-  MAX_ADDRESS_BYTES,
   type Member,
-  membersOf,
   SmaltiError,
   type Transport,
   toIncarnation,
   toPeerId,
 } from '@smalti/core';
+import { isAddress, MAX_ADDRESS_BYTES, membersOf } from '@smalti/core/internal';
 import { MAX_MEMBER_CHANGES } from '@smalti/wire';
 import type { AdminOperation, AdminOperationOptions, AuditCallback } from '../api/admin-operations.ts';
 import type { ChangeOptions, LeaveOptions, Members, NewMember } from '../api/members.ts';

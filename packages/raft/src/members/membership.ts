@@ -1,14 +1,5 @@
-import {
-  type ClusterId,
-  type Index,
-  keyOf,
-  type Member,
-  type MemberKey,
-  membersOf,
-  type SmaltiError,
-  type Term,
-  type TransportGroup,
-} from '@smalti/core';
+import type { ClusterId, Index, Member, MemberKey, SmaltiError, Term, TransportGroup } from '@smalti/core';
+import { keyOf, membersOf } from '@smalti/core/internal';
 import type { GroupMessage } from '@smalti/wire';
 import type { CallOptions } from '../api/options.ts';
 import { Retry } from '../async/retry.ts';

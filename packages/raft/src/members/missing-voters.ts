@@ -1,4 +1,5 @@
-import { type Configuration, keyOf, type Member, type MemberKey } from '@smalti/core';
+import type { Configuration, Member, MemberKey } from '@smalti/core';
+import { keyOf } from '@smalti/core/internal';
 import { hasQuorum } from '../engine/state/quorum.ts';
 
 /** Describes the missing voters if too few voters are present for a quorum; otherwise returns null. */

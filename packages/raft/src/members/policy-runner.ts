@@ -1,4 +1,5 @@
-import { type Index, keyOf, type MemberKey, memberId, membersOf, type Timer } from '@smalti/core';
+import type { Index, MemberKey, Timer } from '@smalti/core';
+import { keyOf, memberId, membersOf } from '@smalti/core/internal';
 import type { AuditCallback } from '../api/admin-operations.ts';
 import type { MembershipPolicy, MemberView } from '../api/membership-policy.ts';
 import type { GroupContext } from '../context/context.ts';

@@ -1,4 +1,5 @@
-import { keyOf, type MemberKey, SmaltiError } from '@smalti/core';
+import { type MemberKey, SmaltiError } from '@smalti/core';
+import { keyOf } from '@smalti/core/internal';
 import type { MembershipPolicy, MembershipView, MemberView } from '../api/membership-policy.ts';
 import type { MemberChange } from '../engine/membership/membership.ts';
 

@@ -1,4 +1,5 @@
-import { type Bond, keyOf, type MemberKey, membersOf } from '@smalti/core';
+import type { Bond, MemberKey } from '@smalti/core';
+import { keyOf, membersOf } from '@smalti/core/internal';
 import type { Presence } from '@smalti/wire';
 import { Retry } from '../async/retry.ts';
 import type { GroupContext } from '../context/context.ts';

@@ -1,4 +1,4 @@
-import { keyOf, memberId } from '@smalti/core';
+import { keyOf, memberId } from '@smalti/core/internal';
 import type { GroupContext } from '../context/context.ts';
 import type { RuntimeOptions } from '../context/runtime-options.ts';
 import { isVoter, votersOf } from '../engine/state/quorum.ts';

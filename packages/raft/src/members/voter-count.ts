@@ -1,4 +1,5 @@
-import { MAX_MEMBERS, SmaltiError } from '@smalti/core';
+import { SmaltiError } from '@smalti/core';
+import { MAX_MEMBERS } from '@smalti/core/internal';
 
 /** @throws SmaltiError `BAD_OPTION` if `count` is not a valid target number of voters. */
 export function checkVoters(count: number): void {

@@ -2,13 +2,13 @@ import {
   type Bond,
   type ClusterId,
   DecodeError,
-  type Framer,
   fromHex,
   type Hasher,
   joinFrames,
   type MemberKey,
   ownBytes,
 } from '@smalti/core';
+import type { Framer } from '@smalti/core/internal';
 import { decodeMessage, encodeMessage, type GroupMessage } from '@smalti/wire';
 import type { Message } from '../engine/messages.ts';
 import type { Bonds } from './bonds.ts';

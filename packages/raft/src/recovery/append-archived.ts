@@ -1,17 +1,14 @@
 import {
-  type CheckpointRoot,
   type ClusterId,
   type Cursor,
-  decodeSkip,
   type Entry,
-  Framer,
   type GroupLog,
   type Hasher,
-  nameOfEntry,
   payloadOf,
-  sameEntry,
   toIndex,
 } from '@smalti/core';
+import type { CheckpointRoot } from '@smalti/core/checkpoint';
+import { decodeSkip, Framer, nameOfEntry, sameEntry } from '@smalti/core/internal';
 import { awaitCallback } from '../async/await-callback.ts';
 import { Translator } from './translator.ts';
 

@@ -1,30 +1,31 @@
 import {
-  type CheckpointRoot,
   type ChunkName,
   type ClusterId,
   type Cursor,
   cursor,
   type Entry,
   EntryKind,
-  encodeGenesis,
-  encodeRoot,
-  Framer,
   type GroupId,
   type HardState,
   type Hasher,
-  type ItemSource,
   type Manifest,
   type Member,
-  nameOfChunk,
-  type Section,
-  SessionTable,
   SmaltiError,
   type SnapshotItem,
-  StateSection,
-  TreeBuilder,
   toIndex,
   toTerm,
 } from '@smalti/core';
+import {
+  type CheckpointRoot,
+  encodeRoot,
+  type ItemSource,
+  nameOfChunk,
+  type Section,
+  StateSection,
+  TreeBuilder,
+} from '@smalti/core/checkpoint';
+import { SessionTable } from '@smalti/core/client-session';
+import { encodeGenesis, Framer } from '@smalti/core/internal';
 
 /** The identity and the first member of a new cluster. */
 export interface Founder {

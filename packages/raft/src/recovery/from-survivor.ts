@@ -8,10 +8,10 @@ import {
   type Index,
   invariant,
   type Manifest,
-  openRoot,
   SmaltiError,
   type SnapshotStore,
 } from '@smalti/core';
+import { openRoot } from '@smalti/core/checkpoint';
 import { awaitCallback } from '../async/await-callback.ts';
 import { openGenesisEntry } from '../bootstrap/bootstrap.ts';
 import { continueFromCheckpoint, createGenesisEntry, type Founder } from './from-checkpoint.ts';

@@ -1,13 +1,5 @@
-import {
-  type ChunkName,
-  DamagedChunk,
-  type GroupLog,
-  type Hasher,
-  type ReachStep,
-  reach,
-  SmaltiError,
-  type SnapshotStore,
-} from '@smalti/core';
+import { type ChunkName, type GroupLog, type Hasher, SmaltiError, type SnapshotStore } from '@smalti/core';
+import { DamagedChunk, type ReachStep, reach } from '@smalti/core/checkpoint';
 import { awaitCallback } from '../async/await-callback.ts';
 
 /** The number of chunks read in one batch. Together with the maximum chunk size, it bounds memory use. */

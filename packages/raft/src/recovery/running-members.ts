@@ -1,6 +1,5 @@
 import {
   type Clock,
-  membersOf,
   type NetworkId,
   type PeerId,
   type PeerIdentity,
@@ -11,6 +10,7 @@ import {
   toBootNonce,
   toHex,
 } from '@smalti/core';
+import { membersOf } from '@smalti/core/internal';
 import { GROUP_PROTOCOL, OLDEST_GROUP_PROTOCOL } from '@smalti/wire';
 import type { SurvivingReplica } from './surviving-replica.ts';
 

@@ -1,24 +1,22 @@
 import {
-  type CheckpointRoot,
   type ClusterId,
   type Configuration,
   type Cursor,
   type Entry,
-  Framer,
   type GroupId,
   type GroupLog,
   type Hasher,
   type Index,
   invariant,
   type Manifest,
-  openRoot,
   readFrames,
   SmaltiError,
   type SnapshotStore,
-  StateSection,
   showCursor,
   type Term,
 } from '@smalti/core';
+import { type CheckpointRoot, openRoot, StateSection } from '@smalti/core/checkpoint';
+import { Framer } from '@smalti/core/internal';
 import { awaitCallback } from '../async/await-callback.ts';
 import { openGenesisEntry } from '../bootstrap/bootstrap.ts';
 import { decodeEntryConfiguration } from '../engine/log/log.ts';

@@ -1,18 +1,13 @@
 import {
   type ClusterId,
-  decodeSkip,
   type Entry,
   EntryKind,
-  encodeSkip,
-  Framer,
   type GroupLog,
   type Hasher,
-  isKnownKind,
-  nameOfEntry,
   payloadOf,
   SmaltiError,
-  sameEntry,
 } from '@smalti/core';
+import { decodeSkip, encodeSkip, Framer, isKnownKind, nameOfEntry, sameEntry } from '@smalti/core/internal';
 import { awaitCallback } from '../async/await-callback.ts';
 
 /** The entry kinds that concern only the old cluster: its membership and its checkpoint agreement. */

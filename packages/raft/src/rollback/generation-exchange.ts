@@ -1,4 +1,5 @@
-import { type Bond, type Entry, type GroupLog, type MemberKey, memberId, type Term } from '@smalti/core';
+import type { Bond, Entry, GroupLog, MemberKey, Term } from '@smalti/core';
+import { memberId } from '@smalti/core/internal';
 import type { Greeting, Mark } from '@smalti/wire';
 import type { GroupContext } from '../context/context.ts';
 import type { Driver } from '../driver/driver.ts';

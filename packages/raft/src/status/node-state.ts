@@ -1,4 +1,5 @@
-import { type Cursor, type MemberKey, memberId, ORIGIN, type PeerId, type Term } from '@smalti/core';
+import { type Cursor, type MemberKey, ORIGIN, type PeerId, type Term } from '@smalti/core';
+import { memberId } from '@smalti/core/internal';
 import type { Role } from '../api/options.ts';
 import type { Position } from '../api/when.ts';
 import type { EngineView } from '../engine/view.ts';

@@ -1,12 +1,5 @@
-import {
-  type Bond,
-  type Configuration,
-  keyOf,
-  type MemberKey,
-  membersOf,
-  SmaltiError,
-  type Timer,
-} from '@smalti/core';
+import { type Bond, type Configuration, type MemberKey, SmaltiError, type Timer } from '@smalti/core';
+import { keyOf, membersOf } from '@smalti/core/internal';
 import type { GroupMessage } from '@smalti/wire';
 import type { GroupTopics, TopicInterest, TopicListener } from '../api/topics.ts';
 import type { GroupContext } from '../context/context.ts';

@@ -1,6 +1,5 @@
 import {
   EntryKind,
-  Framer,
   type GroupLog,
   type Index,
   type LogStore,
@@ -13,6 +12,7 @@ import {
   toIncarnation,
   toPeerId,
 } from '@smalti/core';
+import { Framer } from '@smalti/core/internal';
 import { Simulation, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { bootstrapDelayMs } from '../../src/api/defaults.ts';

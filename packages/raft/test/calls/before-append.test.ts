@@ -1,4 +1,5 @@
-import { encodeEnvelope, jsonCodec, type MemberKey, textCodec } from '@smalti/core';
+import { jsonCodec, type MemberKey, textCodec } from '@smalti/core';
+import { encodeEnvelope } from '@smalti/core/internal';
 import { expect, it } from 'vitest';
 import { rejectUndecodable } from '../../src/calls/before-append.ts';
 

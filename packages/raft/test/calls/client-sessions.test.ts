@@ -1,4 +1,5 @@
-import { type Index, sessionIdOf, sessionKeyAt } from '@smalti/core';
+import type { Index } from '@smalti/core';
+import { sessionIdOf, sessionKeyAt } from '@smalti/core/client-session';
 import { describe, expect, it } from 'vitest';
 import { OpenSessions, OwnSession } from '../../src/calls/client-sessions.ts';
 

@@ -1,17 +1,12 @@
 import { getEventListeners } from 'node:events';
+import { type Entry, type Index, type MemberKey, SmaltiError, type Term } from '@smalti/core';
+import { sessionIdOf, sessionKeyAt } from '@smalti/core/client-session';
 import {
   DEFAULT_CALL_TIMEOUT_MS,
   decodeEnvelope,
-  type Entry,
   type EntryDraft,
   encodeEnvelope,
-  type Index,
-  type MemberKey,
-  SmaltiError,
-  sessionIdOf,
-  sessionKeyAt,
-  type Term,
-} from '@smalti/core';
+} from '@smalti/core/internal';
 import { Simulation } from '@smalti/simulator';
 import type { GroupMessage } from '@smalti/wire';
 import { describe, expect, it, vi } from 'vitest';

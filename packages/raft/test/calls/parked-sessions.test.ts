@@ -1,4 +1,6 @@
-import { type EntryDraft, EntryKind, encodeEnvelope, sessionKeyAt } from '@smalti/core';
+import { EntryKind } from '@smalti/core';
+import { sessionKeyAt } from '@smalti/core/client-session';
+import { type EntryDraft, encodeEnvelope } from '@smalti/core/internal';
 import { expect, it } from 'vitest';
 import { ParkedSessions } from '../../src/calls/parked-sessions.ts';
 import { PLAIN_ROUND } from '../../src/calls/prepared-round.ts';

@@ -1,4 +1,5 @@
-import { cursor, MAX_RUN_PARTS, RejectCommand } from '@smalti/core';
+import { cursor, RejectCommand } from '@smalti/core';
+import { MAX_RUN_PARTS } from '@smalti/core/internal';
 import { describe, expect, it } from 'vitest';
 import { toRequestEnd } from '../../src/calls/command-results.ts';
 import { checkAndCountBytes, outcomeOf, Request } from '../../src/calls/request.ts';

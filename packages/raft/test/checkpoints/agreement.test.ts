@@ -1,12 +1,6 @@
-import {
-  type ChunkName,
-  DEFAULT_CHECKPOINT_FORMAT,
-  type EntryDraft,
-  encodeOutcome,
-  type Index,
-  type MemberKey,
-  type Term,
-} from '@smalti/core';
+import type { ChunkName, Index, MemberKey, Term } from '@smalti/core';
+import { DEFAULT_CHECKPOINT_FORMAT, encodeOutcome } from '@smalti/core/checkpoint';
+import type { EntryDraft } from '@smalti/core/internal';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Agreement, tallyReports } from '../../src/checkpoints/agreement.ts';

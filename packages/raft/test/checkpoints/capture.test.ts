@@ -1,11 +1,5 @@
-import {
-  CheckpointCutter,
-  type ChunkName,
-  decodeMarker,
-  EntryKind,
-  type Index,
-  StateSection,
-} from '@smalti/core';
+import { type ChunkName, EntryKind, type Index } from '@smalti/core';
+import { CheckpointCutter, decodeMarker, StateSection } from '@smalti/core/checkpoint';
 import { Simulation, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import type { CapturedState } from '../../src/checkpoints/capture.ts';

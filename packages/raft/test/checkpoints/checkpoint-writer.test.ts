@@ -2,7 +2,6 @@ import {
   type ChunkName,
   type Clock,
   type Cursor,
-  DEFAULT_CHECKPOINT_FORMAT,
   type Pacer,
   type SmaltiError,
   type SnapshotItem,
@@ -11,6 +10,7 @@ import {
   toClusterId,
   toGroupId,
 } from '@smalti/core';
+import { DEFAULT_CHECKPOINT_FORMAT } from '@smalti/core/checkpoint';
 import { Simulation } from '@smalti/simulator';
 import { MemorySnapshotStore } from '@smalti/storage-memory';
 import { describe, expect, it } from 'vitest';

@@ -1,15 +1,6 @@
 import { THOROUGH } from '@smalti/config/thorough';
-import {
-  type Anchor,
-  CHECKPOINT_VERSION,
-  type ChunkName,
-  DEFAULT_CHECKPOINT_FORMAT,
-  EntryKind,
-  encodeMarker,
-  type Index,
-  payloadOf,
-  SmaltiError,
-} from '@smalti/core';
+import { type Anchor, type ChunkName, EntryKind, type Index, payloadOf, SmaltiError } from '@smalti/core';
+import { CHECKPOINT_VERSION, DEFAULT_CHECKPOINT_FORMAT, encodeMarker } from '@smalti/core/checkpoint';
 import { describe, expect, it } from 'vitest';
 import { configuration } from '../engine/support/members.ts';
 import { CheckpointerWorld, REPEAT_MS } from './support/checkpointer-world.ts';

@@ -1,4 +1,5 @@
-import { type ChunkName, isNameOf, nameOfChunk, type StoreCallback } from '@smalti/core';
+import type { ChunkName, StoreCallback } from '@smalti/core';
+import { isNameOf, nameOfChunk } from '@smalti/core/checkpoint';
 import { Simulation, simHasher } from '@smalti/simulator';
 import { expect, it } from 'vitest';
 import { IncomingChunks } from '../../src/checkpoints/incoming-chunks.ts';

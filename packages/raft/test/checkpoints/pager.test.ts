@@ -1,4 +1,5 @@
-import { cursor, type StoredCheckpoint } from '@smalti/core';
+import { cursor } from '@smalti/core';
+import type { StoredCheckpoint } from '@smalti/core/internal';
 import { expect, it } from 'vitest';
 import type { CapturedState } from '../../src/checkpoints/capture.ts';
 import { Pager, type PagerDeps } from '../../src/checkpoints/pager.ts';

@@ -1,24 +1,21 @@
 import {
   type ChunkName,
   type ClusterId,
-  decodeRoot,
   type Entry,
   EntryKind,
-  encodeConfiguration,
-  encodeGenesis,
-  Framer,
   type GroupLog,
   type HardState,
   type Index,
-  LogState,
   type MemberKey,
   type PeerId,
-  type SessionTable,
   SmaltiError,
-  StateSection,
   type Term,
   textCodec,
 } from '@smalti/core';
+import { decodeRoot, StateSection } from '@smalti/core/checkpoint';
+import type { SessionTable } from '@smalti/core/client-session';
+import { encodeConfiguration, encodeGenesis, Framer } from '@smalti/core/internal';
+import { LogState } from '@smalti/core/storage';
 import { Simulation, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import type { LoadedCheckpoint } from '../../src/checkpoints/load.ts';

@@ -1,12 +1,5 @@
-import {
-  type Entry,
-  EntryKind,
-  encodeEnvelope,
-  encodeMachineVersion,
-  type Index,
-  type SmaltiError,
-  type Term,
-} from '@smalti/core';
+import { type Entry, EntryKind, type Index, type SmaltiError, type Term } from '@smalti/core';
+import { encodeEnvelope, encodeMachineVersion } from '@smalti/core/internal';
 import { Simulation, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { ApplierHarness, ScriptedLog } from './support/applier-harness.ts';

@@ -2,14 +2,12 @@ import {
   type Configuration,
   type Entry,
   EntryKind,
-  type EntryName,
-  encodeOutcome,
   type Index,
-  nameOfEntry,
   type SmaltiError,
   type Term,
-  toChunkName,
 } from '@smalti/core';
+import { encodeOutcome, toChunkName } from '@smalti/core/checkpoint';
+import { type EntryName, nameOfEntry } from '@smalti/core/internal';
 import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { GroupError } from '../../src/api/errors.ts';

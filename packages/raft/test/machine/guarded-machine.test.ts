@@ -1,4 +1,5 @@
-import { CheckedMachine, textCodec } from '@smalti/core';
+import { textCodec } from '@smalti/core';
+import { CheckedMachine } from '@smalti/core/internal';
 import { expect, it } from 'vitest';
 import { guardedMachine } from '../../src/machine/guarded-machine.ts';
 

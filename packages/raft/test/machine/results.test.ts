@@ -1,11 +1,5 @@
-import {
-  bytesCodec,
-  type Codec,
-  encodeResults,
-  jsonCodec,
-  type SmaltiError,
-  sessionIdOf,
-} from '@smalti/core';
+import { bytesCodec, type Codec, jsonCodec, type SmaltiError } from '@smalti/core';
+import { encodeResults, sessionIdOf } from '@smalti/core/client-session';
 import { Simulation, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import type { Settlement } from '../../src/calls/request.ts';

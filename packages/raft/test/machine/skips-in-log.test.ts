@@ -2,17 +2,14 @@ import {
   type Cursor,
   type Entry,
   EntryKind,
-  type EntryName,
-  encodeOutcome,
-  encodeSkip,
   type Index,
-  nameOfEntry,
   ORIGIN,
   SmaltiError,
   type Term,
-  toChunkName,
   toPeerId,
 } from '@smalti/core';
+import { encodeOutcome, toChunkName } from '@smalti/core/checkpoint';
+import { type EntryName, encodeSkip, nameOfEntry } from '@smalti/core/internal';
 import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { SkipsInLog } from '../../src/machine/skips-in-log.ts';

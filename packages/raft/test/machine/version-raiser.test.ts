@@ -2,13 +2,12 @@ import {
   type Configuration,
   type Cursor,
   cursor,
-  decodeMachineVersion,
   type Entry,
-  type EntryDraft,
   EntryKind,
   type Index,
   type Term,
 } from '@smalti/core';
+import { decodeMachineVersion, type EntryDraft } from '@smalti/core/internal';
 import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { Retry } from '../../src/async/retry.ts';

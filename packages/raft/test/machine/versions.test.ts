@@ -1,10 +1,5 @@
-import {
-  type ApplyContext,
-  EntryKind,
-  encodeEnvelope,
-  encodeMachineVersion,
-  noopMachine,
-} from '@smalti/core';
+import { type ApplyContext, EntryKind, noopMachine } from '@smalti/core';
+import { encodeEnvelope, encodeMachineVersion } from '@smalti/core/internal';
 import { Simulation, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { checkVersions } from '../../src/machine/active-version.ts';

@@ -1,4 +1,5 @@
-import { keyOf, type Member, toIncarnation, toPeerId } from '@smalti/core';
+import { type Member, toIncarnation, toPeerId } from '@smalti/core';
+import { keyOf } from '@smalti/core/internal';
 import { expect, it } from 'vitest';
 import { autopilot, type MemberView } from '../../src/index.ts';
 

@@ -2,11 +2,11 @@ import {
   type Bond,
   type Configuration,
   type MemberKey,
-  memberId,
   memberKey,
   toIncarnation,
   toPeerId,
 } from '@smalti/core';
+import { memberId } from '@smalti/core/internal';
 import type { GroupMessage, Memory } from '@smalti/wire';
 import { expect, it } from 'vitest';
 import { UNINITIALIZED_CONSENSUS } from '../../src/context/context.ts';

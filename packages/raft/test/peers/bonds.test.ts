@@ -1,4 +1,5 @@
-import { type Bond, keyOf, type Member, type PeerIdentity, type Refusal } from '@smalti/core';
+import type { Bond, Member, PeerIdentity, Refusal } from '@smalti/core';
+import { keyOf } from '@smalti/core/internal';
 import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { explainOffline, offline } from '../../src/api/errors.ts';

@@ -1,23 +1,24 @@
 import {
-  type CheckpointRoot,
   type ChunkName,
   compareBytes,
   cursor,
-  DEFAULT_CHECKPOINT_FORMAT,
-  decodeGenesis,
-  decodeRoot,
-  Framer,
   payloadOf,
   readFrames,
-  SessionTableReader,
   type SnapshotItem,
-  toChunkName,
   toClusterId,
   toGroupId,
   toIncarnation,
   toPeerId,
-  walkTree,
 } from '@smalti/core';
+import {
+  type CheckpointRoot,
+  DEFAULT_CHECKPOINT_FORMAT,
+  decodeRoot,
+  toChunkName,
+  walkTree,
+} from '@smalti/core/checkpoint';
+import { SessionTableReader } from '@smalti/core/client-session';
+import { decodeGenesis, Framer } from '@smalti/core/internal';
 import { simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { bootstrapFromCheckpoint, type Founder } from '../../src/index.ts';

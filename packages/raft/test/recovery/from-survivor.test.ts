@@ -1,33 +1,37 @@
 import {
-  CheckpointCutter,
-  type CheckpointRoot,
   type Configuration,
   cursor,
-  decodeGenesis,
-  decodeRoot,
   type Entry,
   EntryKind,
-  encodeConfiguration,
-  encodeMachineVersion,
-  encodeOutcome,
-  encodeSkip,
-  Framer,
   type GroupLog,
   type HardState,
   type Index,
-  itemSource,
-  LogState,
   type Manifest,
-  nameOfEntry,
   ORIGIN,
   payloadOf,
   type Scheduler,
-  type SessionTable,
   type Term,
   toClusterId,
   toIncarnation,
   toPeerId,
 } from '@smalti/core';
+import {
+  CheckpointCutter,
+  type CheckpointRoot,
+  decodeRoot,
+  encodeOutcome,
+  itemSource,
+} from '@smalti/core/checkpoint';
+import type { SessionTable } from '@smalti/core/client-session';
+import {
+  decodeGenesis,
+  encodeConfiguration,
+  encodeMachineVersion,
+  encodeSkip,
+  Framer,
+  nameOfEntry,
+} from '@smalti/core/internal';
+import { LogState } from '@smalti/core/storage';
 import { Simulation, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { openGenesisEntry } from '../../src/bootstrap/bootstrap.ts';

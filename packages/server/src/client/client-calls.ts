@@ -1,13 +1,7 @@
 import { createHash } from 'node:crypto';
 import { MAX_CALLS_PER_LANE, type Read, type Write } from '@smalti/client/internal';
-import {
-  type ClientSessionId,
-  type CommandId,
-  type Cursor,
-  SmaltiError,
-  type Timer,
-  toClientSessionId,
-} from '@smalti/core';
+import { type Cursor, SmaltiError, type Timer } from '@smalti/core';
+import { type ClientSessionId, type CommandId, toClientSessionId } from '@smalti/core/client-session';
 import { GuardedQuery } from '@smalti/core/internal';
 import { Fifo, type KvQuery, type KvResult, READ_BARRIER } from '@smalti/keyspace';
 import { checkedMachineOf, type Gateway, gatewayOf, SendWindow, usesKeyspace } from '@smalti/node/internal';

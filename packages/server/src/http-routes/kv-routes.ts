@@ -1,5 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
-import type { ClientSessionId, Cursor } from '@smalti/core';
+import type { Cursor } from '@smalti/core';
+import type { ClientSessionId } from '@smalti/core/client-session';
 import type { KvCommand, KvResult } from '@smalti/keyspace';
 import { gatewayOf, guardedHandle, type KvService } from '@smalti/node/internal';
 import type { CommandOptions, Consistency } from '@smalti/raft';

@@ -1,5 +1,6 @@
 import { request as httpRequest } from 'node:http';
-import { cursor, SmaltiError, silentLogger, toChunkName, toIndex, toPeerId } from '@smalti/core';
+import { cursor, SmaltiError, silentLogger, toIndex, toPeerId } from '@smalti/core';
+import { toChunkName } from '@smalti/core/checkpoint';
 import { type GroupEvent, Overloaded } from '@smalti/raft';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { HttpServer } from '../../src/http/http-server.ts';

@@ -1,4 +1,4 @@
-import { unreachable } from '@smalti/core';
+import { unreachable } from '@smalti/core/internal';
 import { isOpen } from './operation.ts';
 import type { SequentialModel } from './sequential-model.ts';
 

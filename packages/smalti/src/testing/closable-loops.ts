@@ -1,4 +1,5 @@
-import { type ClosableIterator, onAbort } from '@smalti/core';
+import { onAbort } from '@smalti/core';
+import type { ClosableIterator } from '@smalti/core/internal';
 import type { SimProcess } from '@smalti/simulator';
 import type { ProcessContext } from './process-context.ts';
 

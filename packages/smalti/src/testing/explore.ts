@@ -1,4 +1,5 @@
-import { checkOptions, type LogFields, type OptionNames, SmaltiError } from '@smalti/core';
+import { type LogFields, type OptionNames, SmaltiError } from '@smalti/core';
+import { checkOptions } from '@smalti/core/internal';
 import type { MachineDefinition } from '@smalti/machine';
 import type { HandWrittenMachine } from '@smalti/node';
 import type { SimProcess, SimRandom } from '@smalti/simulator';

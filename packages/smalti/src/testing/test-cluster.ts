@@ -1,6 +1,7 @@
 import { inspect } from 'node:util';
 import type { DefinedClient, MachineClient, SmaltiClient } from '@smalti/client';
-import { checkOptions, SmaltiError } from '@smalti/core';
+import { SmaltiError } from '@smalti/core';
+import { checkOptions } from '@smalti/core/internal';
 import type { MachineDefinition } from '@smalti/machine';
 import type { HandWrittenMachine, MemberOptions, Plugins } from '@smalti/node';
 import type { DefinedMember, MachineMember } from '../machine-member.ts';

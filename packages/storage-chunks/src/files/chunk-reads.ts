@@ -1,4 +1,5 @@
-import { type ChunkName, DiskError, isNameOf } from '@smalti/core';
+import { type ChunkName, DiskError } from '@smalti/core';
+import { isNameOf } from '@smalti/core/checkpoint';
 import { run as runSteps, type Steps, TimeSlice } from '@smalti/core/steps';
 import type { ChunkIndex, Place } from '../chunk-index.ts';
 import { type Environment, TURN_MS } from './environment.ts';

@@ -1,4 +1,5 @@
-import { cursor, type Hasher, type Index, type Manifest, toChunkName } from '@smalti/core';
+import { cursor, type Hasher, type Index, type Manifest } from '@smalti/core';
+import { toChunkName } from '@smalti/core/checkpoint';
 import { decodeText, encodeText } from '@smalti/core/steps';
 
 /** The temporary name of a manifest while it is being written. */

@@ -1,15 +1,14 @@
 import {
-  bringsConfiguration,
   type Entry,
   type GroupId,
   type HardState,
   type Index,
   invariant,
-  LogIndex,
   NO_HARD_STATE,
   ORIGIN,
   offset,
 } from '@smalti/core';
+import { bringsConfiguration, LogIndex } from '@smalti/core/storage';
 import type { CopyRecord, GroupRecord, PruneRecord, ResetRecord, WriteRecord } from '../format/records.ts';
 import { EntryIndex } from './entry-index.ts';
 import type { SegmentUse } from './segment-use.ts';

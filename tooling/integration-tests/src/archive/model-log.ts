@@ -1,16 +1,10 @@
 /** The committed log of a model cluster, and the state after each entry. It is the truth that restores are compared with. */
 import {
-  CheckpointCutter,
   type ChunkName,
   cursor,
   type Entry,
   EntryKind,
-  encodeOutcome,
-  encodeSkip,
-  Framer,
-  itemSource,
   type Manifest,
-  nameOfEntry,
   textCodec,
   toClusterId,
   toGroupId,
@@ -19,6 +13,8 @@ import {
   toTerm,
   writeSafeInteger,
 } from '@smalti/core';
+import { CheckpointCutter, encodeOutcome, itemSource } from '@smalti/core/checkpoint';
+import { encodeSkip, Framer, nameOfEntry } from '@smalti/core/internal';
 import { nodeHasher as hasher } from '@smalti/platform-node';
 import type { SimRandom, Simulation } from '@smalti/simulator';
 

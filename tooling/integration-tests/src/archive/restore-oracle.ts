@@ -7,18 +7,9 @@ import {
   type RestorableRange,
   type RestoreTarget,
 } from '@smalti/backup';
-import {
-  type CheckpointRoot,
-  decodeSkip,
-  type Entry,
-  EntryKind,
-  type GroupLog,
-  nameOfEntry,
-  payloadOf,
-  sameEntry,
-  toClusterId,
-  toHex,
-} from '@smalti/core';
+import { type Entry, EntryKind, type GroupLog, payloadOf, toClusterId, toHex } from '@smalti/core';
+import type { CheckpointRoot } from '@smalti/core/checkpoint';
+import { decodeSkip, nameOfEntry, sameEntry } from '@smalti/core/internal';
 import { nodeHasher as hasher } from '@smalti/platform-node';
 import { appendArchived } from '@smalti/raft';
 import type { SimRandom, Simulation } from '@smalti/simulator';

@@ -1,5 +1,6 @@
 /** A cluster whose log stores break their contract by completing writes out of order, and which loses power under load. */
-import { type GroupLog, LogState, type LogWrite } from '@smalti/core';
+import type { GroupLog, LogWrite } from '@smalti/core';
+import { LogState } from '@smalti/core/storage';
 import type { SimNode } from '@smalti/simulator';
 import type { MemoryStore } from '@smalti/storage-memory';
 import { Clients } from '../clients.ts';

@@ -1,5 +1,5 @@
 import { until } from '@smalti/config/until';
-import { FRAME_HEADER_BYTES } from '@smalti/core';
+import { FRAME_HEADER_BYTES } from '@smalti/core/internal';
 import { expect, it } from 'vitest';
 import { Cluster } from '../../processes/cluster.ts';
 import { Operator, tokenFlags } from '../../processes/operator.ts';

@@ -1,4 +1,5 @@
-import type { CommandId, SmaltiError } from '@smalti/core';
+import type { SmaltiError } from '@smalti/core';
+import type { CommandId } from '@smalti/core/client-session';
 import { snapshotSync } from '@smalti/snapshot-sync';
 import { describe, expect, it } from 'vitest';
 import { outcomeOf } from '../../src/counter-cluster.ts';

@@ -1,4 +1,4 @@
-import { StateSection } from '@smalti/core';
+import { StateSection } from '@smalti/core/checkpoint';
 import type { Member } from '../world/member.ts';
 import type { World } from '../world/world.ts';
 import { drawTarget, type Fault, repeat, targetOf } from './fault.ts';

@@ -1,4 +1,4 @@
-import { keyOf, membersOf } from '@smalti/core';
+import { keyOf, membersOf } from '@smalti/core/internal';
 import type { Member } from '../world/member.ts';
 import type { World } from '../world/world.ts';
 import type { Fault } from './fault.ts';

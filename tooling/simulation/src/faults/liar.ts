@@ -1,4 +1,4 @@
-import { Framer } from '@smalti/core';
+import { Framer } from '@smalti/core/internal';
 import { nodeHasher } from '@smalti/platform-node';
 import { LIES, type Lie } from '../world/liar.ts';
 import type { Member } from '../world/member.ts';

@@ -1,4 +1,5 @@
-import { type ChunkName, fromHex, nameOfChunk } from '@smalti/core';
+import { type ChunkName, fromHex } from '@smalti/core';
+import { nameOfChunk } from '@smalti/core/checkpoint';
 import { nodeHasher } from '@smalti/platform-node';
 import { type SimDisk, SimRandom } from '@smalti/simulator';
 import type { Member } from '../world/member.ts';

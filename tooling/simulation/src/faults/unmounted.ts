@@ -1,4 +1,4 @@
-import { membersOf } from '@smalti/core';
+import { membersOf } from '@smalti/core/internal';
 import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
 
 /**

@@ -1,4 +1,5 @@
-import { decodeGenesis, decodeMachineVersion, type Entry, EntryKind, payloadOf } from '@smalti/core';
+import { type Entry, EntryKind, payloadOf } from '@smalti/core';
+import { decodeGenesis, decodeMachineVersion } from '@smalti/core/internal';
 import { entryName } from '../observe/truth.ts';
 import type { WatchMaker } from '../observe/watch.ts';
 

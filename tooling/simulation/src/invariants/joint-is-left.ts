@@ -1,4 +1,5 @@
-import { type Configuration, memberId } from '@smalti/core';
+import type { Configuration } from '@smalti/core';
+import { memberId } from '@smalti/core/internal';
 import { describe, isMajority } from '../observe/configurations.ts';
 import type { HealthySince, WatchMaker } from '../observe/watch.ts';
 

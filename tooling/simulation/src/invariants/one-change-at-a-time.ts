@@ -1,4 +1,5 @@
-import { type Configuration, keyOf } from '@smalti/core';
+import type { Configuration } from '@smalti/core';
+import { keyOf } from '@smalti/core/internal';
 import { bringsNewest, describe } from '../observe/configurations.ts';
 import type { WatchMaker } from '../observe/watch.ts';
 

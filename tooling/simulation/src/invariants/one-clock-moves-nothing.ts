@@ -1,4 +1,5 @@
-import { type Configuration, keyOf, type Member } from '@smalti/core';
+import type { Configuration, Member } from '@smalti/core';
+import { keyOf } from '@smalti/core/internal';
 import type { WatchMaker } from '../observe/watch.ts';
 
 /** How long a leader may rely on a reported clock reading, since processes can pause and messages can be late. */

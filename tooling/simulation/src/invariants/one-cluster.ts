@@ -1,4 +1,5 @@
-import { decodeGenesis, EntryKind, payloadOf } from '@smalti/core';
+import { EntryKind, payloadOf } from '@smalti/core';
+import { decodeGenesis } from '@smalti/core/internal';
 import type { WatchMaker } from '../observe/watch.ts';
 
 /** A group is bootstrapped only once. A second cluster would accept writes that the first never sees. */

@@ -1,4 +1,5 @@
-import { type ApplyContext, type CheckpointFormat, StateSection, TreeBuilder } from '@smalti/core';
+import type { ApplyContext } from '@smalti/core';
+import { type CheckpointFormat, StateSection, TreeBuilder } from '@smalti/core/checkpoint';
 import { nodeHasher } from '@smalti/platform-node';
 import type { WatchMaker } from '../observe/watch.ts';
 import type { AppliedAt, KvCommand } from '../world/kv-machine.ts';

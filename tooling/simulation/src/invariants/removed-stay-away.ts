@@ -1,4 +1,5 @@
-import { type Configuration, keyOf, type MemberKey, memberId, membersOf } from '@smalti/core';
+import type { Configuration, MemberKey } from '@smalti/core';
+import { keyOf, memberId, membersOf } from '@smalti/core/internal';
 import { bringsNewest, type ConfigurationAt } from '../observe/configurations.ts';
 import type { WatchMaker } from '../observe/watch.ts';
 

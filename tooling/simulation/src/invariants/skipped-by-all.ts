@@ -1,4 +1,4 @@
-import { keyOf, membersOf } from '@smalti/core';
+import { keyOf, membersOf } from '@smalti/core/internal';
 import type { WatchMaker } from '../observe/watch.ts';
 
 /**

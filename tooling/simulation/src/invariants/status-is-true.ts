@@ -1,4 +1,4 @@
-import { keyOf, membersOf } from '@smalti/core';
+import { keyOf, membersOf } from '@smalti/core/internal';
 import type { GroupStatus } from '@smalti/raft';
 import { votes } from '../observe/configurations.ts';
 import type { WatchMaker } from '../observe/watch.ts';

@@ -1,4 +1,5 @@
-import { decodeMachineVersion, EntryKind, membersOf, payloadOf } from '@smalti/core';
+import { EntryKind, payloadOf } from '@smalti/core';
+import { decodeMachineVersion, membersOf } from '@smalti/core/internal';
 import type { WatchMaker } from '../observe/watch.ts';
 
 /** A state machine version becomes active only when every member's program supports it, including members that are down. */

@@ -1,12 +1,5 @@
-import {
-  type CheckpointRoot,
-  type ChunkName,
-  type Cursor,
-  decodeRoot,
-  type Manifest,
-  reach,
-  sameCursor,
-} from '@smalti/core';
+import { type ChunkName, type Cursor, type Manifest, sameCursor } from '@smalti/core';
+import { type CheckpointRoot, decodeRoot, reach } from '@smalti/core/checkpoint';
 import { nodeHasher } from '@smalti/platform-node';
 import type { Place } from './skips.ts';
 

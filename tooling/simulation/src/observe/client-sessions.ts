@@ -1,4 +1,6 @@
-import { decodeEnvelope, type Entry, EntryKind, NO_RESULTS, payloadOf, SessionTable } from '@smalti/core';
+import { type Entry, EntryKind, payloadOf } from '@smalti/core';
+import { NO_RESULTS, SessionTable } from '@smalti/core/client-session';
+import { decodeEnvelope } from '@smalti/core/internal';
 
 /** Replays the log's client sessions under this run's limits. It is used only for statistics. */
 export class ClientSessions {

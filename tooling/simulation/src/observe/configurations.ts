@@ -1,14 +1,12 @@
 import {
   type Configuration,
-  decodeConfiguration,
-  decodeGenesis,
   type Entry,
   EntryKind,
-  keyOf,
   type Member,
   type MemberKey,
   payloadOf,
 } from '@smalti/core';
+import { decodeConfiguration, decodeGenesis, keyOf } from '@smalti/core/internal';
 
 /** A configuration and the entry that contains it. */
 export interface ConfigurationAt {

@@ -1,4 +1,5 @@
-import { type CheckpointOutcome, decodeOutcome, type Entry, EntryKind, payloadOf } from '@smalti/core';
+import { type Entry, EntryKind, payloadOf } from '@smalti/core';
+import { type CheckpointOutcome, decodeOutcome } from '@smalti/core/checkpoint';
 
 /** A log entry about a checkpoint: either the marker entry that requests the checkpoint, or the entry that records its outcome. */
 export interface Mark {

@@ -1,12 +1,5 @@
-import {
-  type Cursor,
-  decodeSkip,
-  type Entry,
-  EntryKind,
-  type EntryName,
-  type MemberKey,
-  payloadOf,
-} from '@smalti/core';
+import { type Cursor, type Entry, EntryKind, type MemberKey, payloadOf } from '@smalti/core';
+import { decodeSkip, type EntryName } from '@smalti/core/internal';
 import type { KvCommand } from '../world/kv-machine.ts';
 
 /** The position of an entry. */

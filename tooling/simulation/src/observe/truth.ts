@@ -8,8 +8,8 @@ import {
   type LogWrite,
   type Manifest,
   type MemberKey,
-  memberId,
 } from '@smalti/core';
+import { memberId } from '@smalti/core/internal';
 import type { GroupStatus } from '@smalti/raft';
 import type { AppliedAt, KvCommand, KvResult } from '../world/kv-machine.ts';
 import type { Trail } from '../world/kv-snapshot.ts';

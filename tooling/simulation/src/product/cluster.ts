@@ -1,5 +1,6 @@
 import { SleepAwareClock } from '@smalti/client/internal';
-import type { ClientSessionId, Clock, Timer } from '@smalti/core';
+import type { Clock, Timer } from '@smalti/core';
+import type { ClientSessionId } from '@smalti/core/client-session';
 import type { Member, MemberSettings } from '@smalti/node';
 import type { GroupStatus } from '@smalti/raft';
 import type { SimNode } from '@smalti/simulator';

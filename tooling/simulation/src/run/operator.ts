@@ -1,5 +1,5 @@
 import type { SmaltiError } from '@smalti/core';
-import { keyOf, membersOf } from '@smalti/core';
+import { keyOf, membersOf } from '@smalti/core/internal';
 import type { GroupStatus } from '@smalti/raft';
 import { SimRandom } from '@smalti/simulator';
 import type { Place } from '../observe/skips.ts';

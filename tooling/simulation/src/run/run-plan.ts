@@ -1,4 +1,4 @@
-import { keyOf, membersOf } from '@smalti/core';
+import { keyOf, membersOf } from '@smalti/core/internal';
 import type { GroupStatus } from '@smalti/raft';
 import { checkLinearizability } from '@smalti/simulator';
 import { faultOf } from '../faults/catalogue.ts';

@@ -1,11 +1,18 @@
 import {
+  type ChunkName,
+  cursor,
+  DecodeError,
+  InvariantError,
+  type SnapshotItem,
+  textCodec,
+  toClusterId,
+  toGroupId,
+} from '@smalti/core';
+import {
   type CheckpointFormat,
   type CheckpointHeader,
   type CheckpointOutcome,
-  type ChunkName,
-  cursor,
   DamagedChunk,
-  DecodeError,
   decodeFormat,
   decodeMarker,
   decodeOutcome,
@@ -14,13 +21,8 @@ import {
   encodeMarker,
   encodeOutcome,
   encodeRoot,
-  InvariantError,
   itemSource,
-  type SnapshotItem,
-  textCodec,
-  toClusterId,
-  toGroupId,
-} from '@smalti/core';
+} from '@smalti/core/checkpoint';
 import { nodeHasher } from '@smalti/platform-node';
 import { type SimRandom, simHasher } from '@smalti/simulator';
 import { areSameItems, readChanged } from '../parts/changed-bytes.ts';

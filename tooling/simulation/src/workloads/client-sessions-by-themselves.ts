@@ -3,20 +3,22 @@ import {
   compareBytes,
   cursor,
   DecodeError,
+  RejectCommand,
+  SmaltiError,
+  type SnapshotItem,
+} from '@smalti/core';
+import {
   decodeResults,
   encodeResults,
   MAX_SESSIONS,
-  RejectCommand,
   SessionTable,
   SessionTableReader,
   type SessionVerdict,
-  SmaltiError,
-  type SnapshotItem,
   sessionIdOf,
   sessionKeyOf,
   toClientSessionId,
   UNWRITTEN_RESULTS,
-} from '@smalti/core';
+} from '@smalti/core/client-session';
 import type { SimRandom } from '@smalti/simulator';
 import { areSameItems, changed, decodedOrNull } from '../parts/changed-bytes.ts';
 import type { Workload } from './workload.ts';

@@ -1,4 +1,5 @@
-import { type CommandId, cursor, type SmaltiError } from '@smalti/core';
+import { cursor, type SmaltiError } from '@smalti/core';
+import type { CommandId } from '@smalti/core/client-session';
 import type { CallOptions, Consistency, ExecutedMany, Group } from '@smalti/raft';
 import { HistoryRecorder, type OperationHandle, SimRandom } from '@smalti/simulator';
 import type { ClientResponse } from '../observe/watch.ts';

@@ -1,4 +1,5 @@
-import { type ClientSessionId, SmaltiError } from '@smalti/core';
+import { SmaltiError } from '@smalti/core';
+import type { ClientSessionId } from '@smalti/core/client-session';
 import type { Clients, Results, Send } from './clients.ts';
 import type { Workload } from './workload.ts';
 

@@ -1,4 +1,4 @@
-import { prependHeader } from '@smalti/core';
+import { prependHeader } from '@smalti/core/internal';
 import { type LogReplayOptions, logReplay } from '@smalti/log-replay';
 import type { AnyStateSync } from '@smalti/raft';
 

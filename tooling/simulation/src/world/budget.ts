@@ -1,4 +1,5 @@
-import { keyOf, type MemberKey, memberId } from '@smalti/core';
+import type { MemberKey } from '@smalti/core';
+import { keyOf, memberId } from '@smalti/core/internal';
 import { electorates } from '../observe/configurations.ts';
 import type { Truth } from '../observe/truth.ts';
 

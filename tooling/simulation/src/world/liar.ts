@@ -3,7 +3,6 @@ import {
   type ChunkName,
   type Cursor,
   type Entry,
-  type Framer,
   joinFrames,
   type PeerId,
   payloadOf,
@@ -12,6 +11,7 @@ import {
   type SyncProvider,
   type Term,
 } from '@smalti/core';
+import type { Framer } from '@smalti/core/internal';
 import type { EntryRun, LogReplayMessage } from '@smalti/log-replay';
 import { type ChunksAnswer, chunkLies } from './chunk-lies.ts';
 import { Guest } from './guest.ts';

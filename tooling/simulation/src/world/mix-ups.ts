@@ -1,20 +1,12 @@
 import {
-  type CheckpointRoot,
   type ChunkName,
   type Cursor,
   cursor,
   EntryKind,
-  encodeOutcome,
-  encodeRoot,
-  Framer,
   type GroupLog,
   type Manifest,
-  nameOfChunk,
-  openRoot,
   type SmaltiError,
   type SnapshotItem,
-  StateSection,
-  TreeBuilder,
   textCodec,
   toClusterId,
   toIncarnation,
@@ -22,6 +14,16 @@ import {
   toPeerId,
   toTerm,
 } from '@smalti/core';
+import {
+  type CheckpointRoot,
+  encodeOutcome,
+  encodeRoot,
+  nameOfChunk,
+  openRoot,
+  StateSection,
+  TreeBuilder,
+} from '@smalti/core/checkpoint';
+import { Framer } from '@smalti/core/internal';
 import { nodeHasher } from '@smalti/platform-node';
 import { bootstrapFromCheckpoint } from '@smalti/raft';
 import type { SimRandom } from '@smalti/simulator';

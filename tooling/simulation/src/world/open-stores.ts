@@ -1,5 +1,4 @@
 import {
-  deriveGroupId,
   type GroupId,
   type LogStore,
   type Meter,
@@ -8,6 +7,7 @@ import {
   type SnapshotStore,
   toPeerId,
 } from '@smalti/core';
+import { deriveGroupId } from '@smalti/core/internal';
 import type { Platform } from '@smalti/raft';
 import { openChunks } from '@smalti/storage-chunks';
 import { openWal } from '@smalti/storage-wal';

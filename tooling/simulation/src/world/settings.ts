@@ -1,4 +1,5 @@
-import type { CheckpointFormat, Lane } from '@smalti/core';
+import type { Lane } from '@smalti/core';
+import type { CheckpointFormat } from '@smalti/core/checkpoint';
 import type { LogReplayOptions } from '@smalti/log-replay';
 import type { Limits } from '@smalti/raft';
 import type { SnapshotSyncOptions } from '@smalti/snapshot-sync';

@@ -2,9 +2,7 @@ import { autoSync } from '@smalti/auto-sync';
 import {
   type AnyStateMachine,
   type Configuration,
-  keyOf,
   memberKey,
-  membersOf,
   SmaltiError,
   type StateSync,
   silentLogger,
@@ -12,6 +10,7 @@ import {
   type Term,
   toNetworkId,
 } from '@smalti/core';
+import { keyOf, membersOf } from '@smalti/core/internal';
 import { logReplay } from '@smalti/log-replay';
 import { nodeHasher } from '@smalti/platform-node';
 import { autopilot, type CheckpointOptions, createNode, type JoinOptions, type Platform } from '@smalti/raft';

@@ -1,4 +1,4 @@
-import { withSignal } from '@smalti/core';
+import { withSignal } from '@smalti/core/internal';
 import { JOB_STATES } from '@smalti/keyspace/wire';
 import type { Backend } from '../../backend/state-view.ts';
 import { CALL_OPTIONS, type CallOptions, callOf, type ReadOptions } from '../../calls/call-options.ts';

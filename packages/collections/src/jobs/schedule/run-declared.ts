@@ -1,4 +1,5 @@
-import { type OptionNames, withSignal } from '@smalti/core';
+import type { OptionNames } from '@smalti/core';
+import { withSignal } from '@smalti/core/internal';
 import { badOption, checkFunction } from '../../calls/option-checks.ts';
 import type { StoredKey } from '../../keys/stored-key.ts';
 import { JOB_OPTIONS, type JobOptions } from '../model/job-options.ts';

@@ -1,4 +1,5 @@
-import { DEFAULT_CALL_TIMEOUT_MS, onAbort, SmaltiError, type Timer } from '@smalti/core';
+import { onAbort, SmaltiError, type Timer } from '@smalti/core';
+import { DEFAULT_CALL_TIMEOUT_MS } from '@smalti/core/internal';
 import {
   formatJobId,
   type JobTerms,

@@ -1,4 +1,5 @@
-import { abortedError, onAbort, SmaltiError } from '@smalti/core';
+import { onAbort, SmaltiError } from '@smalti/core';
+import { abortedError } from '@smalti/core/internal';
 import {
   decodeTakenJobs,
   type ExpiredLease,

@@ -1,4 +1,5 @@
-import { type ItemCursor, invariant, itemCursor, type SnapshotItem, type SnapshotSpan } from '@smalti/core';
+import { type ItemCursor, invariant, type SnapshotItem, type SnapshotSpan } from '@smalti/core';
+import { itemCursor } from '@smalti/core/internal';
 import { currentExpiry, currentKey, currentSection, EXPIRES_HEAD, NO_EXPIRY_HEAD } from '../items/value.ts';
 import { Generation, leavesOf, OrderedTree, textOrder } from '../tree/index.ts';
 import type { KvInteger } from '../values/integer.ts';

@@ -1,4 +1,5 @@
-import { type Index, type MemberKey, memberId } from '@smalti/core';
+import type { Index, MemberKey } from '@smalti/core';
+import { memberId } from '@smalti/core/internal';
 import { type Core, emitLogLine } from '../state/core.ts';
 import { hasQuorum } from '../state/quorum.ts';
 import { newDiskWindow, newLoopWindow } from '../state/substates.ts';

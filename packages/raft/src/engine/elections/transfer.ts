@@ -1,4 +1,5 @@
-import { keyOf, type MemberKey } from '@smalti/core';
+import type { MemberKey } from '@smalti/core';
+import { keyOf } from '@smalti/core/internal';
 import { matchesKeyOrId } from '../membership/membership.ts';
 import { endLease } from '../reads/lease.ts';
 import { type Core, emitLogLine, isSelfVoter, send } from '../state/core.ts';

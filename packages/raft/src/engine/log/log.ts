@@ -1,23 +1,20 @@
 import {
   type Configuration,
   type Cursor,
-  decodeConfiguration,
-  decodeGenesis,
   type Entry,
   EntryKind,
   type Index,
   invariant,
-  keyOf,
   type LogExtent,
-  LogIndex,
   type Member,
   type MemberKey,
-  membersOf,
   type PeerId,
   payloadOf,
   type Term,
   type TermStart,
 } from '@smalti/core';
+import { decodeConfiguration, decodeGenesis, keyOf, membersOf } from '@smalti/core/internal';
+import { LogIndex } from '@smalti/core/storage';
 import { EntryWindow } from './entry-window.ts';
 
 export interface ConfigurationAt {

@@ -1,4 +1,5 @@
-import { keyOf, type Member, membersOf } from '@smalti/core';
+import type { Member } from '@smalti/core';
+import { keyOf, membersOf } from '@smalti/core/internal';
 import { isResponsive } from '../elections/transfer.ts';
 import type { Core } from '../state/core.ts';
 import { isVoter } from '../state/quorum.ts';

@@ -1,4 +1,5 @@
-import { type Configuration, type Index, keyOf, type Member, type MemberKey, membersOf } from '@smalti/core';
+import type { Configuration, Index, Member, MemberKey } from '@smalti/core';
+import { keyOf, membersOf } from '@smalti/core/internal';
 import type { EngineLog } from '../log/log.ts';
 import type { ChangeRefusal } from './membership.ts';
 

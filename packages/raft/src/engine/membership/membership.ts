@@ -1,13 +1,5 @@
-import {
-  type Configuration,
-  type ConfigurationExtension,
-  type Index,
-  keyOf,
-  MAX_MEMBERS,
-  type Member,
-  type MemberKey,
-  type PeerId,
-} from '@smalti/core';
+import type { Configuration, ConfigurationExtension, Index, Member, MemberKey, PeerId } from '@smalti/core';
+import { keyOf, MAX_MEMBERS } from '@smalti/core/internal';
 
 /**
  * One membership change. Several can be applied together, atomically. `node` is either `id@incarnation` or an id. Several members can

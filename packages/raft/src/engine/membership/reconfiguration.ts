@@ -1,13 +1,5 @@
-import {
-  type Configuration,
-  decodeConfiguration,
-  EntryKind,
-  encodeConfiguration,
-  type Index,
-  keyOf,
-  type MemberKey,
-  membersOf,
-} from '@smalti/core';
+import { type Configuration, EntryKind, type Index, type MemberKey } from '@smalti/core';
+import { decodeConfiguration, encodeConfiguration, keyOf, membersOf } from '@smalti/core/internal';
 import { handOver } from '../elections/election.ts';
 import { beginTransfer, isHealthy, isResponsive } from '../elections/transfer.ts';
 import type { Removed } from '../messages.ts';

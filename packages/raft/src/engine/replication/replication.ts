@@ -1,12 +1,5 @@
-import {
-  type Cursor,
-  type Entry,
-  type Index,
-  invariant,
-  keyOf,
-  type MemberKey,
-  memberId,
-} from '@smalti/core';
+import { type Cursor, type Entry, type Index, invariant, type MemberKey } from '@smalti/core';
+import { keyOf, memberId } from '@smalti/core/internal';
 import { timeAck, timeHeartbeatReply } from '../elections/slow-leader.ts';
 import { advanceTransfer } from '../elections/transfer.ts';
 import type { Append, AppendReply, Heartbeat, HeartbeatReply } from '../messages.ts';

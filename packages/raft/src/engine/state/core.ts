@@ -1,13 +1,5 @@
-import {
-  type Anchor,
-  type Framer,
-  type HardState,
-  type Index,
-  invariant,
-  keyOf,
-  type MemberKey,
-  type Term,
-} from '@smalti/core';
+import { type Anchor, type HardState, type Index, invariant, type MemberKey, type Term } from '@smalti/core';
+import { type Framer, keyOf } from '@smalti/core/internal';
 import type { Effect, EngineRole, LogMetadata } from '../io.ts';
 import { EngineLog } from '../log/log.ts';
 import type { Append, Message } from '../messages.ts';

@@ -1,4 +1,5 @@
-import { type Configuration, type Index, keyOf, type Member, type MemberKey } from '@smalti/core';
+import type { Configuration, Index, Member, MemberKey } from '@smalti/core';
+import { keyOf } from '@smalti/core/internal';
 
 function majority(count: number): number {
   return Math.floor(count / 2) + 1;

@@ -1,11 +1,5 @@
-import {
-  type Entry,
-  EntryKind,
-  type Index,
-  membersOf,
-  readSafeInteger,
-  writeSafeInteger,
-} from '@smalti/core';
+import { type Entry, EntryKind, type Index, readSafeInteger, writeSafeInteger } from '@smalti/core';
+import { membersOf } from '@smalti/core/internal';
 import type { Core } from '../state/core.ts';
 import { groupTime } from './group-time.ts';
 

@@ -4,7 +4,6 @@ import {
   cursor,
   type Entry,
   EntryKind,
-  Framer,
   type Index,
   type LogView,
   ORIGIN,
@@ -13,6 +12,7 @@ import {
   type Term,
   toClusterId,
 } from '@smalti/core';
+import { Framer } from '@smalti/core/internal';
 import { simHasher } from '@smalti/simulator';
 import type { EngineSession } from '../../../src/catch-up/port.ts';
 import type { SessionView } from '../../../src/engine/view.ts';

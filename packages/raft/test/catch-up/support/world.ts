@@ -1,7 +1,6 @@
 import {
   type AnyStateMachine,
   type Cursor,
-  type EntryDraft,
   EntryKind,
   type LogFields,
   type Logger,
@@ -16,6 +15,7 @@ import {
   toNetworkId,
   toPeerId,
 } from '@smalti/core';
+import type { EntryDraft } from '@smalti/core/internal';
 import { Simulation, simHasher } from '@smalti/simulator';
 import type { AnyStateSync } from '../../../src/api/sync.ts';
 import type { SyncEnvelope, SyncOffer, SyncPort } from '../../../src/catch-up/port.ts';

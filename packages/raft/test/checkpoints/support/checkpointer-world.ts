@@ -1,17 +1,10 @@
 import {
   type Anchor,
-  CHECKPOINT_VERSION,
   type Configuration,
   type Cursor,
-  decodeOutcome,
   type Entry,
-  type EntryDraft,
   EntryKind,
-  encodeConfiguration,
-  encodeGenesis,
   type Index,
-  itemSource,
-  type Marker,
   type MemberKey,
   ORIGIN,
   payloadOf,
@@ -22,6 +15,8 @@ import {
   toClusterId,
   toGroupId,
 } from '@smalti/core';
+import { CHECKPOINT_VERSION, decodeOutcome, itemSource, type Marker } from '@smalti/core/checkpoint';
+import { type EntryDraft, encodeConfiguration, encodeGenesis } from '@smalti/core/internal';
 import { type SimNode, Simulation } from '@smalti/simulator';
 import { MemorySnapshotStore } from '@smalti/storage-memory';
 import type { GroupMessage } from '@smalti/wire';

@@ -1,16 +1,15 @@
 import {
   type Anchor,
-  CheckpointCutter,
   type ChunkName,
   type GroupLog,
-  LogState,
-  logOver,
   type Manifest,
   type Scheduler,
   type SmaltiError,
   type SnapshotStore,
   sameCursor,
 } from '@smalti/core';
+import { CheckpointCutter } from '@smalti/core/checkpoint';
+import { LogState, logOver } from '@smalti/core/storage';
 import type { CapturedState } from '../../../src/checkpoints/capture.ts';
 import { GROUP } from '../../machine/support/applier-harness.ts';
 

@@ -1,4 +1,5 @@
-import { keyOf, toPeerId } from '@smalti/core';
+import { toPeerId } from '@smalti/core';
+import { keyOf } from '@smalti/core/internal';
 import { describe, expect, it } from 'vitest';
 import { computeTargetConfiguration } from '../../../src/engine/membership/membership.ts';
 import { Cluster } from '../support/cluster.ts';

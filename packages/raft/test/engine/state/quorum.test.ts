@@ -1,4 +1,5 @@
-import { type Configuration, type Index, keyOf, type MemberKey } from '@smalti/core';
+import type { Configuration, Index, MemberKey } from '@smalti/core';
+import { keyOf } from '@smalti/core/internal';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {

@@ -1,4 +1,5 @@
-import { type Configuration, type Entry, type HardState, keyOf, type MemberKey } from '@smalti/core';
+import type { Configuration, Entry, HardState, MemberKey } from '@smalti/core';
+import { keyOf } from '@smalti/core/internal';
 import type { Effect, Input } from '../../../src/engine/io.ts';
 import { decodeEntryConfiguration } from '../../../src/engine/log/log.ts';
 import type { Message } from '../../../src/engine/messages.ts';

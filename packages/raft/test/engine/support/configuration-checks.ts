@@ -1,4 +1,5 @@
-import { type Configuration, type Entry, keyOf, type MemberKey } from '@smalti/core';
+import type { Configuration, Entry, MemberKey } from '@smalti/core';
+import { keyOf } from '@smalti/core/internal';
 import { decodeEntryConfiguration } from '../../../src/engine/log/log.ts';
 import { majorityOfEach } from './quorum-oracle.ts';
 import type { TestNode } from './test-node.ts';

@@ -1,4 +1,5 @@
-import { keyOf, membersOf, payloadOf } from '@smalti/core';
+import { payloadOf } from '@smalti/core';
+import { keyOf, membersOf } from '@smalti/core/internal';
 import { type ChangeRefusal, isJoint, sameMembership } from '../../../src/engine/membership/membership.ts';
 import { Cluster } from './cluster.ts';
 import { additionsOf, after, before, changesOf, type MemberCase } from './member-cases.ts';

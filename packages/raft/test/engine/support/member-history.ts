@@ -1,4 +1,4 @@
-import { keyOf, membersOf } from '@smalti/core';
+import { keyOf, membersOf } from '@smalti/core/internal';
 import fc from 'fast-check';
 import type { MemberChange } from '../../../src/engine/membership/membership.ts';
 import { Cluster } from './cluster.ts';

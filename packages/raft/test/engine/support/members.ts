@@ -3,20 +3,19 @@ import {
   type Configuration,
   type Entry,
   EntryKind,
-  encodeGenesis,
-  Framer,
   type HardState,
   type Index,
   type Member,
   type MemberKey,
   memberKey,
   type Term,
-  toChunkName,
   toClusterId,
   toGroupId,
   toIncarnation,
   toPeerId,
 } from '@smalti/core';
+import { toChunkName } from '@smalti/core/checkpoint';
+import { encodeGenesis, Framer } from '@smalti/core/internal';
 import { simHasher } from '@smalti/simulator';
 import type { LogMetadata } from '../../../src/engine/io.ts';
 import { decodeEntryConfiguration } from '../../../src/engine/log/log.ts';

@@ -1,4 +1,5 @@
-import { type Configuration, keyOf, type MemberKey } from '@smalti/core';
+import type { Configuration, MemberKey } from '@smalti/core';
+import { keyOf } from '@smalti/core/internal';
 
 /* A brute-force oracle for quorum.ts. It is slow, and follows the definitions closely. */
 

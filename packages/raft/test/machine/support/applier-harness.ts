@@ -1,33 +1,29 @@
 import {
-  CheckedMachine,
   type ClusterId,
-  DEFAULT_CHECKPOINT_FORMAT,
-  decodeMarker,
   type Entry,
-  type EntryDraft,
   EntryKind,
-  encodeEnvelope,
-  encodeGenesis,
-  encodeMarker,
-  Framer,
   fromHex,
   type GroupId,
   type Hasher,
   type Index,
-  type Marker,
   type NetworkId,
   ORIGIN,
   type PeerId,
   payloadOf,
-  type SessionKey,
-  SessionTable,
   type SmaltiError,
-  sessionKeyOf,
   silentLogger,
   type Term,
-  toClientSessionId,
   toIncarnation,
 } from '@smalti/core';
+import { DEFAULT_CHECKPOINT_FORMAT, decodeMarker, encodeMarker, type Marker } from '@smalti/core/checkpoint';
+import { type SessionKey, SessionTable, sessionKeyOf, toClientSessionId } from '@smalti/core/client-session';
+import {
+  CheckedMachine,
+  type EntryDraft,
+  encodeEnvelope,
+  encodeGenesis,
+  Framer,
+} from '@smalti/core/internal';
 import { type SimNode, Simulation } from '@smalti/simulator';
 import { resolveLimits } from '../../../src/api/defaults.ts';
 import { type GenesisEntry, openGenesisEntry } from '../../../src/bootstrap/bootstrap.ts';

@@ -4,11 +4,11 @@ import {
   type Entry,
   EntryKind,
   type HardState,
-  keyOf,
   type Member,
   type MemberKey,
   payloadOf,
 } from '@smalti/core';
+import { keyOf } from '@smalti/core/internal';
 import type { Effect } from '../../../src/engine/io.ts';
 import { decodeEntryConfiguration } from '../../../src/engine/log/log.ts';
 import type { Message } from '../../../src/engine/messages.ts';

@@ -1,4 +1,5 @@
-import { type Configuration, keyOf, type Member, type MemberKey } from '@smalti/core';
+import type { Configuration, Member, MemberKey } from '@smalti/core';
+import { keyOf } from '@smalti/core/internal';
 import { hasQuorum, quorumIsLost, quorumValue } from '../../../src/engine/state/quorum.ts';
 import { configuration, key, nameOf } from '../../engine/support/members.ts';
 import {

@@ -1,5 +1,6 @@
 import { chunkSourceOf, writeBackup } from '@smalti/backup';
-import { decodeRoot, isSnapshotStateMachine, type Logger, type Manifest, SmaltiError } from '@smalti/core';
+import { isSnapshotStateMachine, type Logger, type Manifest, SmaltiError } from '@smalti/core';
+import { decodeRoot } from '@smalti/core/checkpoint';
 import type { KvCheckpoints, NodeService } from '@smalti/node/internal';
 import type { Context } from 'hono';
 import { HttpError, notReady, refuseHead } from '../../http-requests/http-error.ts';

@@ -1,4 +1,5 @@
-import { isSkipReason, MAX_SKIP_REASON_BYTES, type Member, toIncarnation, toPeerId } from '@smalti/core';
+import { type Member, toIncarnation, toPeerId } from '@smalti/core';
+import { isSkipReason, MAX_SKIP_REASON_BYTES } from '@smalti/core/internal';
 import { decodeText, unreachable } from '@smalti/node/internal';
 import type { GroupStatus } from '@smalti/raft';
 import type { Context } from 'hono';

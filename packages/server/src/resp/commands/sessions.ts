@@ -1,4 +1,4 @@
-import type { ClientSessionId } from '@smalti/core';
+import type { ClientSessionId } from '@smalti/core/client-session';
 import { type Call, type RespCommand, word } from '../context/command.ts';
 import { refusalOf } from '../execution/refusals.ts';
 import { LOADING } from '../execution/writes.ts';

@@ -1,17 +1,15 @@
+import type { ChunkName, Hasher, SnapshotItem } from '@smalti/core';
 import {
   CheckpointCutter,
   type CheckpointHeader,
   type CheckpointRoot,
-  type ChunkName,
   ChunkPlan,
   type CutCheckpoint,
   DamagedChunk,
-  type Hasher,
   type ItemSource,
   nameOfChunk,
-  type SnapshotItem,
   verifyCheckpoint,
-} from '@smalti/core';
+} from '@smalti/core/checkpoint';
 import type { SimRandom } from '@smalti/simulator';
 
 /** The probability that a requested chunk is lost, corrupted or duplicated. */

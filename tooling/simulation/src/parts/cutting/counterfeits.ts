@@ -1,14 +1,11 @@
+import { ByteWriter, type ChunkName, fromHex, textCodec } from '@smalti/core';
 import {
-  ByteWriter,
   type CheckpointHeader,
-  type ChunkName,
   encodeRoot,
-  fromHex,
   MAX_ITEM_BYTES,
   SEGMENT_BOUNDS,
   type Tree,
-  textCodec,
-} from '@smalti/core';
+} from '@smalti/core/checkpoint';
 import type { ChunkStore } from './chunk-store.ts';
 
 /** A Merkle tree built by a buggy program: all hashes are correct, but something else is wrong. */

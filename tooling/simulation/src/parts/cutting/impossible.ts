@@ -1,3 +1,4 @@
+import type { SnapshotItem } from '@smalti/core';
 import {
   CHECKPOINT_VERSION,
   CheckpointCutter,
@@ -9,9 +10,8 @@ import {
   MAX_ROOT_BYTES,
   MAX_SECTIONS,
   nameOfChunk,
-  type SnapshotItem,
   toChunkName,
-} from '@smalti/core';
+} from '@smalti/core/checkpoint';
 import { nodeHasher } from '@smalti/platform-node';
 
 /** Returns requests for checkpoints that cannot exist. */

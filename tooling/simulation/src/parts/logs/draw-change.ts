@@ -2,13 +2,13 @@ import {
   cursor,
   type Entry,
   EntryKind,
-  Framer,
   type HardState,
   type Index,
   type MemberKey,
   type Term,
   toClusterId,
 } from '@smalti/core';
+import { Framer } from '@smalti/core/internal';
 import { nodeHasher } from '@smalti/platform-node';
 import type { SimRandom } from '@smalti/simulator';
 import { type Change, type Content, lastOf } from './log-model.ts';

@@ -4,7 +4,6 @@ import {
   type Cursor,
   type Entry,
   EntryKind,
-  type Framer,
   type Index,
   joinFrames,
   type PeerId,
@@ -14,6 +13,7 @@ import {
   type SyncSessionContext,
   type Term,
 } from '@smalti/core';
+import type { Framer } from '@smalti/core/internal';
 
 /** The code of an error that is thrown or passed to a callback, or the error's name if it has no code. */
 export type Refusal = 'SYNC_REFUSED' | 'PLUGIN_MISMATCH' | 'TypeError' | 'RangeError';

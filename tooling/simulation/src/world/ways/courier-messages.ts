@@ -1,4 +1,5 @@
-import { ByteReader, ByteWriter, type ChunkName, type Codec, DecodeError, toChunkName } from '@smalti/core';
+import { ByteReader, ByteWriter, type ChunkName, type Codec, DecodeError } from '@smalti/core';
+import { toChunkName } from '@smalti/core/checkpoint';
 
 /** A request for committed entries. */
 export interface EntriesRequest {

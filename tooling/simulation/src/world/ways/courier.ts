@@ -3,12 +3,11 @@ import {
   type AnyStateMachine,
   type ChunkName,
   type Cursor,
-  isNameOf,
-  reach,
   SmaltiError,
   type SnapshotWriter,
   type StateSync,
 } from '@smalti/core';
+import { isNameOf, reach } from '@smalti/core/checkpoint';
 import { type AsyncSessionContext, asyncSession } from '@smalti/sync-kit';
 import { settled } from '../side-process.ts';
 import { type CourierMessage, type CourierRequest, courierCodec } from './courier-messages.ts';

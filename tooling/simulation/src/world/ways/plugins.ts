@@ -1,4 +1,4 @@
-import { Framer } from '@smalti/core';
+import { Framer } from '@smalti/core/internal';
 import { nodeHasher } from '@smalti/platform-node';
 import { SimRandom } from '@smalti/simulator';
 import type { KvCommand } from '../kv-machine.ts';

@@ -2,7 +2,6 @@ import type {
   AnyStateMachine,
   Codec,
   Cursor,
-  Framer,
   Index,
   PeerId,
   ProviderPoll,
@@ -16,6 +15,7 @@ import type {
   SyncSession,
   SyncSessionContext,
 } from '@smalti/core';
+import type { Framer } from '@smalti/core/internal';
 import type { SimRandom } from '@smalti/simulator';
 import { asyncSession } from '@smalti/sync-kit';
 import {
