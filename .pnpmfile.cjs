@@ -1,3 +1,5 @@
+const { relative } = require('node:path');
+
 /**
  * The packages of Node.js name their platform by a word where a list belongs. pnpm 10 copies it into the lockfile,
  * and pnpm 12 cannot read that lockfile.
@@ -10,9 +12,16 @@ function readPackage(manifest) {
 }
 
 /** Outside Windows, scripts run through a shell that lets signals and exit codes pass: see the comment in that file. */
-function updateConfig(config) {
+function useScriptShell(config) {
   if (process.platform === 'win32' || config.scriptShell) return config;
   return { ...config, scriptShell: `${__dirname}/tooling/repo-scripts/src/script-shell.sh` };
 }
 
-module.exports = { hooks: { readPackage, updateConfig } };
+/** Makes `--filter smalti` select only `packages/smalti`. The root needs the same name, because an installation from git takes it. */
+function excludeRoot(config) {
+  const filter = config.filter ?? [];
+  if (config.workspaceRoot || !filter.some((each) => /^[.^]*smalti[.^]*$/.test(each))) return config;
+  return { ...config, filter: [...filter, `!{${relative(process.cwd(), __dirname) || '.'}}`] };
+}
+
+module.exports = { hooks: { readPackage, updateConfig: (config) => excludeRoot(useScriptShell(config)) } };

@@ -13,9 +13,11 @@ confirmModulesPurge: false
 # Engines are checked against the Node.js that the scripts run on, not the one that runs pnpm.
 nodeVersion: 24.21.0
 
-# Scripts of all packages find their Node.js in the root, whose own manifest is also read by npm, and names only what npm needs.
+# Commands find Node.js and Vitest in the root, whose own manifest is also read by npm, and names only what npm needs.
 publicHoistPattern:
   - node-24-*
+  - vitest
+  - "@vitest/coverage-v8"
 
 # Their install scripts only check the binaries that optional dependencies bring.
 ignoredBuiltDependencies:
@@ -42,6 +44,7 @@ catalog:
   "@types/express-session": 1.19.0
   "@types/node": 24.19.2
   "@types/ws": 8.18.2
+  "@vitest/coverage-v8": 5.1.1
   aws4fetch: 1.0.20
   axe-core: 4.14.1
   bull: 4.16.5

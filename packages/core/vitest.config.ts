@@ -1,3 +1,3 @@
 import { testsWith } from '@smalti/config/vitest';
 
-export default testsWith(['test/errors.test.ts']);
+export default testsWith({ mocking: ['test/errors.test.ts'] });

@@ -1,3 +1,3 @@
 import { testsWith } from '@smalti/config/vitest';
 
-export default testsWith(['test/data-directory/create.test.ts']);
+export default testsWith({ mocking: ['test/data-directory/create.test.ts'] });

@@ -1,7 +1,5 @@
 import { testsWith } from '@smalti/config/vitest';
 
-export default testsWith([
-  'test/failed-sync.test.ts',
-  'test/synced-writer.test.ts',
-  'test/other-systems.test.ts',
-]);
+export default testsWith({
+  mocking: ['test/failed-sync.test.ts', 'test/synced-writer.test.ts', 'test/other-systems.test.ts'],
+});

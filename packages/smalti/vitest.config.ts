@@ -1,3 +1,3 @@
 import { testsWith } from '@smalti/config/vitest';
 
-export default testsWith([], ['test/bursts.test.ts']);
+export default testsWith({ measuring: ['test/bursts.test.ts'], built: ['test/command.test.ts'] });

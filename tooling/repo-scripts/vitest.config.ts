@@ -1,1 +1,3 @@
-export { default } from '@smalti/config/vitest';
+import { testsWith } from '@smalti/config/vitest';
+
+export default testsWith({ built: ['test/*.thorough.test.ts'] });

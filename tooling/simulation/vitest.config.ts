@@ -1,8 +1,7 @@
 import { join } from 'node:path';
-import base from '@smalti/config/vitest';
-import { mergeConfig } from 'vitest/config';
+import { testsWith } from '@smalti/config/vitest';
 
 /** This setup file makes the packages' limits adjustable, so it must load before those packages. */
 const limits = join(import.meta.dirname, 'src/limits/load.ts');
 
-export default mergeConfig(base, { test: { setupFiles: [limits] } });
+export default testsWith({ setup: [limits] });

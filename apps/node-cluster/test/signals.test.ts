@@ -5,11 +5,9 @@ import { open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '@smalti/config/free-port';
-import { currentFile, staleBuildsOfRun } from '@smalti/config/stale-builds';
 import { describe, expect, it, onTestFinished } from 'vitest';
 
-// A stale bundle is refused here, because a child that refused it would never open the pipe that the tests wait on.
-const MAIN = currentFile(staleBuildsOfRun(), join(import.meta.dirname, '../dist/main.js'));
+const MAIN = join(import.meta.dirname, '../dist/main.js');
 const POLL = { timeout: 20_000 };
 
 /** Starts a node, and returns while it is blocked reading its config file from a pipe, before it has set up anything. */

@@ -1,6 +1,5 @@
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { cleanEnvironment } from '@smalti/config/stale-builds';
 import { THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { type CaseReport, reportOf, type SuiteCase, showReport, stateMachineSuite } from '../src/index.ts';
@@ -10,7 +9,8 @@ import { shelves } from './shelves.ts';
 function underNodeTest(planted: object): Promise<{ readonly code: number; readonly output: string }> {
   const file = fileURLToPath(new URL('./under-node-test.ts', import.meta.url));
   // Use a clean environment, so that the child does not think it is part of this test run.
-  const env = { ...cleanEnvironment(), SMALTI_PLANTED: JSON.stringify(planted) };
+  const { PATH, NODE_OPTIONS } = process.env;
+  const env = { PATH, NODE_OPTIONS, SMALTI_PLANTED: JSON.stringify(planted) };
   return new Promise((resolve) => {
     execFile(process.execPath, ['--test', '--test-reporter=tap', file], { env }, (error, output) => {
       resolve({ code: error === null ? 0 : Number(error.code), output });

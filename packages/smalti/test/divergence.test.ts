@@ -24,7 +24,7 @@ const shopThatBooks = (supplied: () => number) =>
 
 /** Runs the command line, and returns its exit code and output. */
 async function smalti(...args: string[]): Promise<{ code: number; text: string }> {
-  const command = [join(import.meta.dirname, '../bin/smalti.js'), ...args];
+  const command = [join(import.meta.dirname, '../src/main.ts'), ...args];
   const {
     code = 0,
     stdout,

@@ -261,7 +261,7 @@ describe.runIf(THOROUGH)('the offline commands', () => {
     );
     const callsOf = async (FORM: string, ...args: string[]) => {
       writeFileSync(calls, '');
-      const command = [join(import.meta.dirname, '../bin/smalti.js'), ...args, '--config', config];
+      const command = [join(import.meta.dirname, '../src/main.ts'), ...args, '--config', config];
       await promisify(execFile)(process.execPath, command, { env: { ...process.env, FORM } });
       return readFileSync(calls, 'utf8');
     };

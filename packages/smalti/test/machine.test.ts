@@ -40,7 +40,7 @@ async function get(member: { servers: { http: string | null } }, path: string) {
 
 /** Runs the command line, and returns what it printed, also if it failed. */
 async function smalti(...args: string[]): Promise<string> {
-  const command = [join(import.meta.dirname, '../bin/smalti.js'), ...args];
+  const command = [join(import.meta.dirname, '../src/main.ts'), ...args];
   const env = { ...process.env, SMALTI_TOKEN: TOKEN };
   const { stdout, stderr } = await promisify(execFile)(process.execPath, command, { env }).catch(
     (error) => error,

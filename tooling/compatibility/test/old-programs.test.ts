@@ -33,7 +33,9 @@ it("the plugins, examples, commands and queries of every release compile against
     writeFileSync(join(cwd, release.version, 'operations.ts'), operationsOf(release));
   const files = globSync(['0.*/sources/**/*.ts', '0.*/operations.ts'], { cwd });
   expect(files.length).toBeGreaterThan(50 * RELEASES.length);
-  const config = { extends: '@smalti/config/typescript/typecheck.json', include: [], files };
+  // Users compile against the built declarations, not against the sources.
+  const compilerOptions = { customConditions: [] };
+  const config = { extends: '@smalti/config/typescript/typecheck.json', compilerOptions, include: [], files };
   writeFileSync(join(cwd, 'tsconfig.json'), JSON.stringify(config));
 
   const { status, stdout, stderr } = spawnSync(process.execPath, [TSC, '--pretty', 'false'], {

@@ -1,8 +1,8 @@
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
-import { join, normalize, relative } from 'node:path';
-import { configDefaults, defineConfig, type Plugin, type ViteUserConfig } from 'vitest/config';
+import { existsSync, globSync, mkdirSync, writeFileSync } from 'node:fs';
+import { basename, delimiter, dirname, join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { configDefaults, type ViteUserConfig } from 'vitest/config';
 import type { Reporter } from 'vitest/node';
-import { currentFile, findStaleBuilds, preloadVariables } from './stale-builds.ts';
 import { THOROUGH } from './thorough.ts';
 
 type Settings = NonNullable<ViteUserConfig['test']>;
@@ -15,7 +15,7 @@ const include = ['test/**/*.test.ts'];
 const exclude = [
   ...configDefaults.exclude,
   ...(THOROUGH ? [] : ['**/*.thorough.test.ts']),
-  // Mutation testing leaves out the tests with real processes.
+  // Mutation testing and `pnpm check` leave out the tests with real processes.
   ...(process.env.SMALTI_TESTS === 'others' ? ['test/processes/**'] : []),
 ];
 
@@ -23,9 +23,6 @@ const usual: Settings = {
   // This timeout is far longer than any test takes on a busy machine, so a test that reaches it has hung.
   testTimeout: THOROUGH ? 900_000 : 120_000,
   hookTimeout: 60_000,
-  setupFiles: ['strict-patterns.ts', ...(existsSync('node_modules/fast-check') ? ['seeded.ts'] : [])].map(
-    (name) => join(import.meta.dirname, name),
-  ),
 };
 
 /**
@@ -58,61 +55,91 @@ const reporters: NonNullable<Settings['reporters']> = reports
 /** Mutation testing replaces sources, which requires Vite to load all of them. */
 const isReplaced = process.env.SMALTI_REPLACED !== undefined;
 
-/**
- * Makes the tests, and the processes that they start, load every package with a stale build from its sources. A current build is used as
- * it is, because it loads two to three times as fast.
- * @returns the plugins that do the same for the modules that Vite loads.
- */
-function replaceStaleBuilds(): Plugin[] {
-  const stale = findStaleBuilds(process.cwd());
-  if (stale.packages.length + stale.generated.length === 0) return [];
-  // Vitest can load these settings more than once.
-  if (process.env.SMALTI_STALE === undefined) {
-    const names = (paths: readonly string[]) => paths.map((path) => relative(root, path)).join(', ');
-    if (stale.packages.length > 0)
-      console.warn(`Loading from source, because the build is stale: ${names(stale.packages)}`);
-    if (stale.generated.length > 0)
-      console.warn(`Tests that load ${names(stale.generated)} fail until you run \`pnpm build\`.`);
-    const { SMALTI_STALE, NODE_OPTIONS } = preloadVariables(stale);
-    process.env.SMALTI_STALE = SMALTI_STALE;
-    process.env.NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ''} ${NODE_OPTIONS}`.trim();
-  }
-  return [
-    {
-      name: 'replace-stale-builds',
-      enforce: 'pre',
-      async resolveId(id, importer, options) {
-        const resolved = await this.resolve(id, importer, options);
-        if (resolved === null) return null;
-        const file = normalize(resolved.id);
-        const current = currentFile(stale, file);
-        return current === file ? resolved : this.resolve(current, importer, options);
-      },
-    },
-  ];
-}
+/** The export condition that resolves the packages of this repository to their sources. */
+const SOURCE = '@smalti/source';
 
 /**
- * Turborepo, which sets `TURBO_HASH`, and `pnpm test` and `pnpm check`, which set `SMALTI_BUILT`, build before they test. Every task in `turbo.json` that
- * runs Vitest must therefore depend on `^build`.
+ * Turborepo, which sets `TURBO_HASH`, and the commands that set `SMALTI_BUILT` build before they test. Their tests import the build, which
+ * loads two to three times as fast as the sources. Every task in `turbo.json` that runs Vitest must therefore depend on `^build`.
  */
 const isBuilt = (process.env.TURBO_HASH ?? process.env.SMALTI_BUILT) !== undefined;
-const plugins = isBuilt || isReplaced ? [] : replaceStaleBuilds();
 
-/**
- * @param mocking the test files that mock modules.
- * @param measuring the test files that depend on the size of the heap. Each gets a new process, which holds no garbage of other files.
- */
-export function testsWith(mocking: readonly string[], measuring: readonly string[] = []): ViteUserConfig {
-  if (isReplaced) return defineConfig({ test: { ...usual, include, exclude, reporters } });
-  const others = { ...usual, ...byNode, include, exclude: [...exclude, ...mocking, ...measuring] };
-  const apart = [
-    { ...usual, include: [...mocking], exclude, name: 'mocking' },
-    { ...usual, ...byNode, isolate: true, include: [...measuring], exclude, name: 'measuring' },
-  ].filter((project) => project.include.length > 0);
-  if (apart.length === 0) return defineConfig({ test: { ...others, reporters } });
-  const projects = [{ ...others, name: 'others' }, ...apart].map((test) => ({ plugins, test }));
-  return defineConfig({ test: { reporters, projects } });
+/** Vitest passes these conditions to Vite and to its workers. */
+const resolution: ViteUserConfig = isBuilt ? {} : { ssr: { resolve: { conditions: [SOURCE, 'node'] } } };
+
+/** The processes and threads that a test starts inherit the condition through this variable. */
+const env = isBuilt ? {} : { NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --conditions=${SOURCE}` };
+
+const ownFile = (name: string) => join(import.meta.dirname, name);
+
+/** Returns the setup file that seeds fast-check, if the package in `folder` uses that library. */
+function seedingFiles(folder: string): string[] {
+  return existsSync(join(folder, 'node_modules/fast-check')) ? [ownFile('seeded.ts')] : [];
 }
 
-export default testsWith([]);
+/** The special needs of a package's tests. Test files are given as globs from the package's folder. */
+export interface TestNeeds {
+  /** The test files that mock modules. */
+  readonly mocking?: string[];
+  /** The test files that depend on the size of the heap. Each gets a new process, which holds no garbage of other files. */
+  readonly measuring?: string[];
+  /** The test files that run or read the build. A run that includes one of them updates the build first. */
+  readonly built?: string[];
+  /** The absolute paths of modules to load before each test file. */
+  readonly setup?: string[];
+}
+
+/** Returns the configuration of one package. */
+export function testsWith({
+  mocking = [],
+  measuring = [],
+  built = [],
+  setup = [],
+}: TestNeeds): ViteUserConfig {
+  const setupFiles = [ownFile('strict-patterns.ts'), ...seedingFiles('.'), ...setup];
+  const byVite = { ...usual, env, setupFiles, include, exclude };
+  if (isReplaced) return { ...resolution, test: { ...byVite, reporters } };
+  const native = { ...byVite, ...byNode };
+  const apart = [
+    { ...byVite, name: 'mocking', include: mocking },
+    { ...native, name: 'measuring', include: measuring, isolate: true },
+    { ...native, name: 'built', include: isBuilt ? [] : built, env: {}, globalSetup: ownFile('build.ts') },
+  ].filter((project) => project.include.length > 0);
+  const others = { ...native, exclude: [...exclude, ...apart.flatMap((project) => project.include)] };
+  if (apart.length === 0) return { ...resolution, test: { ...others, reporters } };
+  const projects = [{ ...others, name: 'others' }, ...apart].map((test) => ({ test }));
+  return { ...resolution, test: { reporters, projects } };
+}
+
+/**
+ * Returns the configuration of the root. The packages become inline projects, which share one Vite server. As a list of files, each would
+ * start its own server, and `--changed` would parse the shared sources once for each.
+ */
+export async function allTests(): Promise<ViteUserConfig> {
+  const files = globSync('{packages,apps,tooling}/*/vitest.config.ts', { cwd: root });
+  const projects = (await Promise.all(files.map((file) => loadProjects(join(root, file))))).flat();
+  const coverage = { exclude: ['tooling/**', '**/{test,dist,generated}/**'] };
+  return { ...resolution, test: { reporters, coverage, projects } };
+}
+
+/** Loads a package's projects, and gives them the working directory and the `PATH` that the package's scripts have. */
+async function loadProjects(configFile: string): Promise<{ test: Settings }[]> {
+  const dir = dirname(configFile);
+  const { default: config } = await import(pathToFileURL(configFile).href);
+  const projects: { test: Settings }[] = config.test.projects ?? [config];
+  const PATH = [join(dir, 'node_modules/.bin'), process.env.PATH].join(delimiter);
+  const fromRoot = (globs: string[] = []) =>
+    globs.map((glob) => `${basename(dirname(dir))}/${basename(dir)}/${glob}`);
+  return projects.map(({ test: { name = 'others', setupFiles = [], ...test } }) => ({
+    test: {
+      ...test,
+      include: fromRoot(test.include),
+      exclude: fromRoot(test.exclude),
+      name: name === 'others' ? basename(dir) : `${basename(dir)}:${name}`,
+      env: { ...test.env, PATH, TEST_PACKAGE_DIR: dir },
+      setupFiles: [ownFile('enter-package.ts'), seedingFiles(dir), setupFiles].flat(),
+    },
+  }));
+}
+
+export default testsWith({});

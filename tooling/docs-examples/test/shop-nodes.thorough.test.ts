@@ -6,7 +6,6 @@ import { createInterface } from 'node:readline';
 import { DatabaseSync } from 'node:sqlite';
 import { promisify } from 'node:util';
 import { freeAddresses } from '@smalti/config/free-port';
-import { cleanEnvironment } from '@smalti/config/stale-builds';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { PagedTable } from '../src/sqlite/paged-table.ts';
 import { countRows, fill, type Member, onCommit, openShop, productsOf, TOTALS, temporary } from './shop.ts';
@@ -221,7 +220,7 @@ describe('a node has the state of its log', () => {
     await filled.close();
     for (let round = 1; round <= 12; round++) {
       const child = spawn(process.execPath, [join(import.meta.dirname, 'shop-process.ts'), data], {
-        env: cleanEnvironment(),
+        env: { PATH: process.env.PATH },
         stdio: ['ignore', 'pipe', 'inherit'],
       });
       const exit = once(child, 'exit');

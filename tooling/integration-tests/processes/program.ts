@@ -45,7 +45,7 @@ export class Program {
     this.#options = options;
     const { program: main = PROGRAM, namespace = null, env = {} } = options;
     const { ownGroup = false, descriptors = null, log } = options;
-    // The inherited NODE_OPTIONS are kept, because they may replace stale builds with sources.
+    // The inherited NODE_OPTIONS are kept, because they may preload a module, such as one that shifts the clock.
     const variables = Object.entries(env).map(([name, value]) =>
       name === 'NODE_OPTIONS' ? `${name}=${process.env.NODE_OPTIONS ?? ''} ${value}` : `${name}=${value}`,
     );

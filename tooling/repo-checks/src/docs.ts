@@ -113,7 +113,9 @@ function writeExample(scratch: string, example: Example, index: number): string 
 }
 
 function typeCheck(scratch: string, examples: readonly Example[], files: readonly string[]): Violation[] {
-  const config = { extends: '@smalti/config/typescript/typecheck.json', include: ['*.ts'] };
+  // Users compile against the built declarations, not against the sources.
+  const compilerOptions = { customConditions: [] };
+  const config = { extends: '@smalti/config/typescript/typecheck.json', compilerOptions, include: ['*.ts'] };
   writeFileSync(join(scratch, 'tsconfig.json'), JSON.stringify(config));
   const tsc = spawn(process.execPath, [TSC, '-p', scratch, '--pretty', 'false'], packageFolder);
   if (tsc.status === 0) return [];

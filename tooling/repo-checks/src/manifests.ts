@@ -7,6 +7,7 @@ import { parse } from './parse.ts';
 import type { Manifest, Package, Repository, Violation } from './repository.ts';
 
 const core = '@smalti/core';
+const SOURCE = '@smalti/source';
 
 /** The adapters package imports no other Smalti package, and its types extend those of Node.js frameworks. */
 export const ADAPTERS = '@smalti/adapters';
@@ -91,7 +92,8 @@ function problemsOf(repository: Repository, folder: string, manifest: Manifest):
   );
   const { keywords = [] } = manifest as { keywords?: readonly string[] };
   expect(keywords.includes('smalti'), 'keywords is not a list with smalti');
-  for (const entry of badEntries(manifest.exports)) problems.push(`exports '${entry}' is not types, default`);
+  for (const entry of badEntries(manifest.exports))
+    problems.push(`exports '${entry}' is not ${SOURCE}, types, default, all for one module`);
 
   const internalsUser = repository.files.find(
     (file) =>
@@ -127,16 +129,20 @@ function problemsOf(repository: Repository, folder: string, manifest: Manifest):
   return problems;
 }
 
-/** The entry points whose conditions are not exactly `types`, then `default`. A `require` condition may come first. */
 function badEntries(exports: Manifest['exports']): string[] {
   if (typeof exports !== 'object') return ['.'];
   return Object.entries(exports)
     .filter(([entry, value]) =>
-      typeof value === 'string'
-        ? entry !== './package.json'
-        : !/^(require )?types default$/.test(Object.keys(value ?? {}).join(' ')),
+      typeof value === 'string' ? entry !== './package.json' : !hasConditions(value ?? {}),
     )
     .map(([entry]) => entry);
+}
+
+/** Returns true if an entry point has its conditions in order, and its declarations are built from its source. */
+function hasConditions(target: { readonly [SOURCE]?: string; readonly types?: string }): boolean {
+  const order = [SOURCE, ...('require' in target ? ['require'] : []), 'types', 'default'];
+  const source = target.types?.replace(/^\.\/dist\/(.*)\.d\.ts$/, './src/$1.ts');
+  return same(Object.keys(target), order) && target[SOURCE] === source;
 }
 
 function hasNode(engines: unknown): boolean {

@@ -242,6 +242,13 @@ describe('manifests', () => {
     ['type', { type: 'commonjs' }],
     ['sideEffects', { sideEffects: true }],
     ['exports', { exports: { '.': { default: './dist/index.js', types: './dist/index.d.ts' } } }],
+    ['exports', { exports: { '.': { types: './dist/a.d.ts', default: './dist/a.js' } } }],
+    [
+      'exports',
+      {
+        exports: { '.': { '@smalti/source': './src/b.ts', types: './dist/a.d.ts', default: './dist/a.js' } },
+      },
+    ],
     ['exports', { exports: './dist/index.js' }],
     ['files', { files: ['dist'] }],
     ['files', { bin: { program: './bin/program.js' } }],

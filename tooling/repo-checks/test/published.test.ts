@@ -14,7 +14,7 @@ async function found(...paths: readonly string[]): Promise<readonly string[]> {
   if (one === undefined) throw new Error('there is one');
   const root = mkdtempSync(join(tmpdir(), 'smalti-published-'));
   try {
-    for (const path of ['package.json', ...paths]) {
+    for (const path of ['package.json', 'src/index.ts', ...paths]) {
       const file = join(root, FOLDER, path);
       mkdirSync(dirname(file), { recursive: true });
       writeFileSync(file, path === 'package.json' ? JSON.stringify(one.manifest) : 'export {};');

@@ -48,6 +48,8 @@ export async function bundle({ root, entries, command, alias }) {
   const named = (paths) => Object.fromEntries(paths.map((path) => [nameOf(path), path]));
   const common = {
     cwd: root,
+    // The input is compiled already, and the root's tsconfig.json is for the type check.
+    tsconfig: false,
     platform: 'node',
     external: (id) => id === '#node-dialer' || isInstalled(id),
     resolve: { alias },

@@ -22,12 +22,15 @@ interface Command {
 const CLUSTER = '@smalti/node-cluster';
 const SEEDS = '@smalti/simulation...';
 
+/** Makes Vitest import the build instead of the sources. */
+const BUILT = { SMALTI_BUILT: '1' };
+
 function thoroughTests(...args: readonly string[]): Command {
   return {
-    build: [CLUSTER],
+    build: [CLUSTER, '@smalti/integration-tests...'],
     args: ['node_modules/vitest/vitest.mjs', 'run', ...args],
     cwd: 'tooling/integration-tests',
-    env: { SMALTI_THOROUGH: '1' },
+    env: { ...BUILT, SMALTI_THOROUGH: '1' },
   };
 }
 
@@ -42,8 +45,13 @@ const COMMANDS: Readonly<Record<string, Command>> = {
   'sim:bugs': {
     build: ['@smalti/integration-tests...'],
     args: ['--no-warnings', 'tooling/simulation/src/bugs-main.ts'],
+    env: BUILT,
   },
-  'sim:drawn': { build: [SEEDS], args: ['--no-warnings', 'tooling/simulation/src/drawn-main.ts'] },
+  'sim:drawn': {
+    build: [SEEDS],
+    args: ['--no-warnings', 'tooling/simulation/src/drawn-main.ts'],
+    env: BUILT,
+  },
   model: { build: ['@smalti/voting-model'], args: ['tooling/voting-model/src/main.ts'] },
   chaos: { build: [CLUSTER, '@smalti/simulator'], args: ['tooling/chaos/src/main.ts'] },
   soak: { build: [CLUSTER, '@smalti/simulator'], args: ['tooling/chaos/src/soak/main.ts'] },

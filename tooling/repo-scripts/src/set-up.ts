@@ -28,18 +28,27 @@ const thisHost: Host = {
 };
 
 /**
- * Installs the packages of the requirements that are not met.
+ * Installs the packages of the requirements that are not met, if `mayInstall` is true. It names them all before it installs any.
  *
  * @returns for each package that is still missing, the reason and the remedy.
  */
 export function setUp(
   requirements: Partial<Record<RequirementName, Requirement>>,
-  host: Host = thisHost,
+  { mayInstall, host = thisHost }: { readonly mayInstall: boolean; readonly host?: Host },
 ): ReadonlyMap<RequirementName, string> {
   const missing = (Object.entries(requirements) as Row[]).filter(
     ([, row]) => (row.debian ?? row.conda) !== undefined && !row.isMet(),
   );
   if (missing.length === 0) host.log('all programs that the tests need are installed');
+  else {
+    const packages = missing.map(([, { debian, conda }]) => debian ?? conda).join(' ');
+    const plan = mayInstall ? 'installing them; --no-install skips their tests instead' : 'installing none';
+    host.log(`missing system packages: ${packages} (${plan})`);
+  }
+  if (!mayInstall)
+    return new Map(
+      missing.map(([name]) => [name, 'a run with --no-install or with names of tests installs nothing']),
+    );
   const debianObstacle = installDebian(
     missing.flatMap(([, { debian }]) => debian ?? []),
     host,

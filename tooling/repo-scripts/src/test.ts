@@ -2,7 +2,9 @@
  * The repository's test command. It installs what the tests need, then builds, checks and tests everything. It continues after failures
  * so that one run shows them all, and ends with the line `N passed, N failed`, followed by `, N skipped` if requirements were not met.
  *
- * Usage: node run.js test [--thorough [PART]...]
+ * With names, it only runs the test files whose paths contain one of them, from the sources.
+ *
+ * Usage: node run.js test [--no-install] [NAME... | --thorough [PART]...]
  */
 import { randomInt } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -32,7 +34,8 @@ const MAX_FIRST_SEED = 900_000_000;
 /** A batch of the default run that takes this long has hung. Without a limit, each of its tests could wait for its own timeout. */
 const MAX_BATCH_MS = 15 * 60_000;
 
-const { isThorough, parts } = parseArguments(process.argv.slice(2).filter((arg) => arg !== '--'));
+const { isThorough, mayInstall, names, parts, files } = parseArguments(process.argv.slice(2));
+const isByName = names.length > 0;
 const seed = process.env.SMALTI_SEED || String(randomInt(1_000, MAX_FIRST_SEED));
 const seedLines = isThorough ? [`fresh seeds start at ${seed}; SMALTI_SEED=${seed} repeats them`] : [];
 for (const line of seedLines) console.log(line);
@@ -40,6 +43,7 @@ for (const line of seedLines) console.log(line);
 const scratch = mkdtempSync(join(tmpdir(), 'smalti-test-reports-'));
 const env = {
   ...(isThorough ? { SMALTI_THOROUGH: '1', SMALTI_SEED: seed } : {}),
+  ...(isByName ? {} : { SMALTI_BUILT: '1' }),
   // Share a compile cache, because tests start hundreds of processes, mostly of the same programs.
   NODE_COMPILE_CACHE: join(scratch, 'compiled'),
 };
@@ -50,18 +54,9 @@ const skips: Skip[] = [];
 const phases: Timing[] = [];
 const fileTimes: Timing[] = [];
 
-const notInstalled = await phase('set-up', () => setUp(requirementsOfRun(isThorough)));
-await check('build', build);
-if (parts.includes('packages')) {
-  await check('typecheck', typecheck);
-  await check('lint', lint);
-}
-const files = findTestFiles(root, isThorough).filter((path) => parts.includes(partOf(path) ?? ''));
-for (const stage of planStages(files, availableParallelism())) await phase(stage.name, () => runStage(stage));
-for (const name of isThorough ? parts : []) {
-  const { bugs } = PARTS[name] ?? {};
-  if (bugs !== undefined) await phase(name, () => findBugs(name, bugs));
-}
+const notInstalled = await phase('set-up', () => setUp(requirementsOfRun(isThorough), { mayInstall }));
+if (isByName) await phase('tests', () => runBatch({ folder: '.', files }));
+else await runParts();
 rmSync(scratch, { recursive: true });
 
 console.log(`\n=== times\n${timesOf(phases, fileTimes).join('\n')}`);
@@ -72,16 +67,55 @@ const { lines, isPassed } = conclusion(counts, skips, notInstalled, isCi);
 for (const line of [...failures, ...seedLines, ...lines]) console.log(line);
 process.exitCode = isPassed ? 0 : 1;
 
-function parseArguments([first, ...rest]: readonly string[]) {
+function parseArguments(args: readonly string[]) {
   const all = Object.keys(PARTS);
-  const isThorough = first === '--thorough' || process.env.SMALTI_THOROUGH === '1';
-  const words = first === '--thorough' || first === undefined ? rest : [first, ...rest];
-  const unknown = words.find((word) => !isThorough || !all.includes(word));
-  if (unknown === undefined) return { isThorough, parts: words.length > 0 ? words : all };
-  console.error(
-    `unknown argument "${unknown}"; pnpm test takes none, and pnpm test:thorough takes these parts: ${all.join(', ')}`,
-  );
+  const takesParts = args.includes('--thorough');
+  const isThorough = takesParts || process.env.SMALTI_THOROUGH === '1';
+  const words = args.filter((arg) => !['--', '--thorough', '--no-install'].includes(arg));
+  const unknown = words.find((word) => (takesParts ? !all.includes(word) : word.startsWith('-')));
+  if (unknown !== undefined) {
+    refuse(`unknown argument "${unknown}"; use one of these commands:
+  pnpm test [--no-install] [NAME]...
+  pnpm test:thorough [--no-install] [PART]...   with the parts ${all.join(', ')}
+  pnpm vitest [OPTION]... [NAME]...`);
+  }
+  const names = takesParts ? [] : words;
+  const parts = takesParts && words.length > 0 ? words : all;
+  const inParts = findTestFiles(root, isThorough).filter((path) => parts.includes(partOf(path) ?? ''));
+  const files =
+    names.length === 0 ? inParts : [...new Set(names.flatMap((name) => selectFiles(inParts, name)))];
+  return {
+    isThorough,
+    mayInstall: names.length === 0 && !args.includes('--no-install'),
+    names,
+    parts,
+    files,
+  };
+}
+
+function selectFiles(paths: readonly string[], name: string): readonly string[] {
+  const found = paths.filter((path) => join(path).includes(join(name)));
+  if (found.length > 0) return found;
+  return refuse(`no test file has "${name}" in its path; a thorough test also needs SMALTI_THOROUGH=1`);
+}
+
+function refuse(message: string): never {
+  console.error(message);
   return process.exit(2);
+}
+
+async function runParts(): Promise<void> {
+  await check('build', build);
+  if (parts.includes('packages')) {
+    await check('typecheck', typecheck);
+    await check('lint', lint);
+  }
+  for (const stage of planStages(files, availableParallelism()))
+    await phase(stage.name, () => runStage(stage));
+  for (const name of isThorough ? parts : []) {
+    const { bugs } = PARTS[name] ?? {};
+    if (bugs !== undefined) await phase(name, () => findBugs(name, bugs));
+  }
 }
 
 async function phase<Result>(name: string, run: () => Result | Promise<Result>): Promise<Result> {
@@ -114,19 +148,20 @@ async function runStage({ batches, concurrency }: Stage): Promise<void> {
   await Promise.all(Array.from({ length: concurrency }, work));
 }
 
-/** Runs a batch, and prints one line. Vitest's output is printed only if the batch failed. */
+/** Runs a batch, and prints one line. Vitest's output is printed only if the batch failed or was selected by name. */
 async function runBatch({ folder, files }: Batch): Promise<void> {
-  const name = files.length === 1 ? files.join() : `${folder}, ${files.length} files`;
+  const name =
+    files.length === 1 ? files.join() : `${isByName ? names.join(' ') : folder}, ${files.length} files`;
   const reports = mkdtempSync(join(scratch, 'batch-'));
   const vitest = vitestCommand(folder, files);
   const started = performance.now();
   const { status, output } = await runNode([...vitest.args, '--maxWorkers=1'], {
     cwd: vitest.cwd,
     env: { ...env, ...vitest.env, SMALTI_TEST_REPORTS: reports },
-    output: 'pipe',
-    ...(isThorough ? {} : { timeoutMs: MAX_BATCH_MS }),
+    output: isByName ? 'inherit' : 'pipe',
+    ...(isThorough || isByName ? {} : { timeoutMs: MAX_BATCH_MS }),
   });
-  if (status !== 0) console.log(output);
+  if (status !== 0 && !isByName) console.log(output);
   const report = readJson(join(reports, 'tests.json'));
   const seconds = ((performance.now() - started) / 1_000).toFixed(1);
   if (report === undefined) return fail(`${name}: Vitest ended after ${seconds} s without a report`);

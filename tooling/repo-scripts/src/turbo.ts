@@ -2,13 +2,10 @@
  * Runs Turborepo on this repository without telemetry, remote cache or update notices.
  *
  * Usage: node turbo.ts <arguments of turbo>
- *        node turbo.ts typecheck
  */
 import { type ChildProcessByStdio, type SpawnSyncReturns, spawn, spawnSync } from 'node:child_process';
-import { globSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import type { Readable } from 'node:stream';
-import { recordFullBuild } from '@smalti/config/stale-builds';
 
 /** The root of the repository. */
 export const root = join(import.meta.dirname, '..', '..', '..');
@@ -31,8 +28,6 @@ export interface CommandOptions {
   readonly output: 'inherit' | 'pipe';
   /** Default: the root of the repository. */
   readonly cwd?: string;
-  /** The command is interrupted after this many milliseconds. Default: never. */
-  readonly timeoutMs?: number;
 }
 
 /** Runs one of this repository's tools to completion. */
@@ -45,10 +40,8 @@ export function run(
     cwd: options.cwd ?? root,
     encoding: 'utf8',
     env: { ...process.env, ...options.env },
-    killSignal: 'SIGINT',
     maxBuffer: 256 * 1024 * 1024,
     stdio: ['ignore', options.output, options.output],
-    ...(options.timeoutMs === undefined ? {} : { timeout: options.timeoutMs }),
   });
 }
 
@@ -56,33 +49,20 @@ export function lint(): SpawnSyncReturns<string> {
   return run(process.execPath, [BIOME, 'check', '--error-on-warnings'], { output: 'inherit' });
 }
 
-/**
- * Checks the types of all packages, with their tests. The packages must be built. One compiler process takes a third of the time of one for
- * each package. `--force` is needed because the compiler would not notice that a dependency's build has changed.
- */
+/** Checks the types of all packages, with their tests. Without `--force`, the compiler would not notice that a library has changed. */
 export function typecheck(): SpawnSyncReturns<string> {
-  const projects = globSync('{packages,apps,tooling}/*/tsconfig.json', { cwd: root });
-  return run(process.execPath, [TSC, '--build', '--force', ...projects], {
-    output: 'inherit',
-    env: COMPILER_ENV,
-  });
+  return run(process.execPath, [TSC, '--build', '--force'], { output: 'inherit', env: COMPILER_ENV });
 }
 
-/** Runs Turborepo to completion. A successful build of all packages is recorded, so that later tests trust the builds. */
+/** Runs Turborepo to completion. */
 export function turbo(args: readonly string[], options: CommandOptions): SpawnSyncReturns<string> {
-  const startedAtMs = Date.now();
-  const result = run(process.execPath, [TURBO, ...args], {
-    ...options,
-    env: { ...TURBO_ENV, ...options.env },
-  });
-  if (result.status === 0 && isFullBuild(args)) recordFullBuild(startedAtMs);
-  return result;
+  return run(process.execPath, [TURBO, ...args], { ...options, env: { ...TURBO_ENV, ...options.env } });
 }
 
 /** Runs a Node.js program beside other work. It returns the output, and with `inherit` also prints it as it arrives. */
 export function runNode(
   args: readonly string[],
-  options: CommandOptions,
+  options: CommandOptions & { readonly timeoutMs?: number },
 ): Promise<{ readonly status: number | null; readonly output: string }> {
   const child = spawn(process.execPath, args, {
     cwd: options.cwd ?? root,
@@ -110,12 +90,12 @@ export function runNode(
   });
 }
 
-/** Returns the command that runs test files of a built package. `folder` and `files` are relative to the root. */
+/** Returns the command that runs test files of a package, or of the root. `folder` and `files` are relative to the root. */
 export function vitestCommand(folder: string, files: readonly string[]) {
   const cwd = join(root, folder);
   const paths = files.map((path) => join(root, path));
   // Set PATH as the package manager does, because tests call their package's tools by name.
-  const env = { PATH: [join(cwd, 'node_modules/.bin'), process.env.PATH].join(delimiter), SMALTI_BUILT: '1' };
+  const env = { PATH: [join(cwd, 'node_modules/.bin'), process.env.PATH].join(delimiter) };
   return { args: [join(cwd, 'node_modules/vitest/vitest.mjs'), 'run', ...paths], cwd, env };
 }
 
@@ -125,15 +105,8 @@ export function startTurbo(args: readonly string[]): ChildProcessByStdio<null, R
   return spawn(process.execPath, [TURBO, ...args], { cwd: root, env, stdio: ['ignore', 'pipe', 'ignore'] });
 }
 
-/** Returns true for `run build` with no flag that could leave a package unbuilt. */
-function isFullBuild([command, task, ...flags]: readonly string[]): boolean {
-  const isHarmless = (flag: string) => /^--(output-logs|concurrency|continue|force)\b/.test(flag);
-  return command === 'run' && task === 'build' && flags.every(isHarmless);
-}
-
 if (import.meta.main) {
-  const args = process.argv.slice(2);
-  const result = args[0] === 'typecheck' ? typecheck() : turbo(args, { output: 'inherit' });
+  const result = turbo(process.argv.slice(2), { output: 'inherit' });
   if (result.error !== undefined) console.error(`cannot run turbo: ${result.error.message}`);
   process.exitCode = result.status ?? 1;
 }

@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { copyFileSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -19,6 +19,13 @@ it('no script uses syntax that cmd.exe lacks', () => {
 it('Node.js 24 is pinned for Linux, macOS and Windows', () => {
   const pins = Object.keys(JSON.parse(read('tooling/node-24/package.json')).optionalDependencies);
   for (const system of ['linux', 'darwin', 'win']) expect(pins).toContain(`node-24-${system}-x64`);
+});
+
+it('the filter smalti selects the package, and not the root of the same name', () => {
+  const args = ['--filter=smalti', 'list', '--depth=-1', '--parseable'];
+  expect(execFileSync('pnpm', args, { cwd: root, encoding: 'utf8' }).trim()).toBe(
+    join(root, 'packages/smalti'),
+  );
 });
 
 describe('a program that a root script launches', () => {

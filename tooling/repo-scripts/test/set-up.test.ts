@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { setUp } from '../src/set-up.ts';
+import { type Host, setUp } from '../src/set-up.ts';
 
 interface Machine {
   readonly isRoot?: boolean;
@@ -9,12 +9,10 @@ interface Machine {
   readonly installed?: readonly string[];
 }
 
-function setUpOn({
-  isRoot = true,
-  programs = ['apt-get', 'micromamba'],
-  failing = [],
-  installed = [],
-}: Machine) {
+function setUpOn(
+  { isRoot = true, programs = ['apt-get', 'micromamba'], failing = [], installed = [] }: Machine,
+  mayInstall = true,
+) {
   const present = new Set(installed);
   const commands: string[] = [];
   const log: string[] = [];
@@ -29,7 +27,7 @@ function setUpOn({
     seaweedfs: row('conda', 's3'),
     namespaces: { what: 'root', isMet: () => false },
   };
-  const reasons = setUp(table, {
+  const host: Host = {
     isRoot,
     isOnPath: (name) => programs.includes(name),
     log: (line) => log.push(line),
@@ -39,7 +37,8 @@ function setUpOn({
       for (const word of command) present.add(word);
       return true;
     },
-  });
+  };
+  const reasons = setUp(table, { mayInstall, host });
   return { reasons: Object.fromEntries(reasons), commands, log };
 }
 
@@ -47,10 +46,20 @@ it('installs only what is missing, and announces it', () => {
   const { reasons, log } = setUpOn({ installed: ['dns'] });
   expect(reasons).toEqual({});
   expect(log).toEqual([
+    'missing system packages: browser s3 (installing them; --no-install skips their tests instead)',
     'installing Debian packages with apt-get: browser',
     expect.stringContaining('installing s3 from conda-forge'),
   ]);
   expect(setUpOn({ installed: ['dns', 'browser', 's3'] }).commands).toEqual([]);
+});
+
+it('with --no-install, runs no command and names the missing packages', () => {
+  const reason = expect.stringContaining('--no-install');
+  expect(setUpOn({ installed: ['dns'] }, false)).toEqual({
+    commands: [],
+    log: ['missing system packages: browser s3 (installing none)'],
+    reasons: { chromium: reason, seaweedfs: reason },
+  });
 });
 
 it('never lets sudo ask for a password', () => {

@@ -40,11 +40,15 @@ it.each([1, 2, 64])('on %i cores, each file runs once, and tests with real proce
   ).not.toContainEqual([]);
 });
 
-it('the test command names the parts if it gets another word', () => {
+it.each([
+  [['--thorough', 'prodcut'], /unknown argument "prodcut".*product/s],
+  [['election', '--watch'], /unknown argument "--watch".*pnpm vitest/s],
+  [['election', 'elcetion'], /no test file has "elcetion" in its path/],
+])('the test command refuses the arguments %j', (args, message) => {
   const script = join(root, 'tooling/repo-scripts/src/test.ts');
-  expect(spawnSync(process.execPath, [script, '--thorough', 'prodcut'], { encoding: 'utf8' })).toMatchObject({
+  expect(spawnSync(process.execPath, [script, ...args], { encoding: 'utf8' })).toMatchObject({
     status: 2,
-    stderr: expect.stringMatching(/unknown argument "prodcut".*product/),
+    stderr: expect.stringMatching(message),
   });
 });
 

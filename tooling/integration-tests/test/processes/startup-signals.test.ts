@@ -4,7 +4,6 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '@smalti/config/free-port';
-import { cleanEnvironment } from '@smalti/config/stale-builds';
 import { describe, expect, it, onTestFinished } from 'vitest';
 
 const ROOT = join(import.meta.dirname, '../../../..');
@@ -50,7 +49,7 @@ async function startNode(script: string, signal: string, from: 'loader' | 'confi
     ),
     ...(from === 'config' ? ['--config=signal.mjs'] : []),
   ];
-  const child = spawn(program, args, { cwd, env: { ...cleanEnvironment(), SIGNAL: signal } });
+  const child = spawn(program, args, { cwd, env: { PATH: process.env.PATH, SIGNAL: signal } });
   const closed = once(child, 'close');
   onTestFinished(async () => {
     child.kill('SIGKILL');

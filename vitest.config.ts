@@ -1,0 +1,3 @@
+import { allTests } from './tooling/config/src/vitest.ts';
+
+export default await allTests();
