@@ -138,38 +138,3 @@ export function timesOf(phases: readonly Timing[], files: readonly Timing[]): st
   const slowest = files.toSorted((a, b) => b.ms - a.ms).slice(0, SLOWEST_FILES);
   return [...[...phases, total].map(line), 'the slowest test files:', ...slowest.map(line)];
 }
-
-/** What the `check` command did. */
-export interface CheckResult {
-  /** The names of the steps that failed, such as `lint` or `types`. */
-  readonly failed: readonly string[];
-  /** The affected test files that did not run to their end, nearest to the change first. */
-  readonly unfinished: readonly string[];
-  readonly affected: number;
-  readonly seconds: number;
-}
-
-const LISTED_FILES = 8;
-
-/** Returns the closing text and the exit code of the `check` command. A test that did not run is never a success. */
-export function checkVerdict({ failed, unfinished, affected, seconds }: CheckResult): {
-  readonly text: string;
-  readonly exitCode: number;
-} {
-  const done = `ran ${affected - unfinished.length} of ${affected} affected test files in ${seconds} s`;
-  const rest =
-    unfinished.length === 0
-      ? []
-      : [
-          `There was no time for ${unfinished.length} test files. Run pnpm test, or at least the nearest:`,
-          ...unfinished.slice(0, LISTED_FILES).map((path) => `  ${path}`),
-        ];
-  const verdict = (line: string, exitCode: number) => ({
-    text: [...rest, `${line}: ${done}`].join('\n'),
-    exitCode,
-  });
-  if (failed.length > 0) return verdict(`check failed (${failed.join(', ')})`, 1);
-  return unfinished.length === 0
-    ? verdict('check passed', 0)
-    : verdict('check failed, because it is incomplete', 2);
-}

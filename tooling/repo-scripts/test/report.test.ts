@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import {
   add,
-  checkVerdict,
   conclusion,
   countReport,
   failuresOf,
@@ -133,25 +132,6 @@ describe('tests that lack a requirement', () => {
     });
   });
 });
-
-it.each([
-  [[], [], 0, /^check passed: ran 4 of 4/],
-  [
-    [],
-    ['a.test.ts'],
-    2,
-    /no time for 1 test .*\n {2}a\.test\.ts\ncheck failed, because it is incomplete: ran 3 of 4/,
-  ],
-  [['types'], ['a.test.ts'], 1, /\ncheck failed \(types\)/],
-])(
-  'a check with the failures %j and the unfinished files %j exits with %i',
-  (failed, unfinished, exitCode, text) => {
-    expect(checkVerdict({ failed, unfinished, affected: 4, seconds: 9 })).toEqual({
-      exitCode,
-      text: expect.stringMatching(text),
-    });
-  },
-);
 
 it('lists the time of each phase, and the 15 slowest files', () => {
   const testResults = Array.from({ length: 20 }, (_, i) => ({
