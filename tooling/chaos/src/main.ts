@@ -1,7 +1,7 @@
 /**
  * Injects faults into real processes and checks every response:
  *
- *     pnpm chaos --minutes 5 [--seed S] [--nodes N] [--nemesis kill,pause,…] [--history FILE]
+ *     pnpm test:chaos --minutes 5 [--seed S] [--nodes N] [--nemesis kill,pause,…] [--history FILE]
  */
 import { randomBytes } from 'node:crypto';
 import { type ChaosOptions, NoRun, readOptions } from './cli/options.ts';

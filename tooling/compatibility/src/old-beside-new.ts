@@ -8,7 +8,7 @@
  * - With today's core and host packages, the release's plugins pass today's conformance suites and most of the release's own.
  * - New plugins of every kind that the release knows pass their suites with its packages, installed from a registry on this machine.
  *
- * Usage: pnpm old-beside-new [--release 0.2.0] [--clients 8] [--rounds 2]
+ * Usage: pnpm test:upgrade [--release 0.2.0] [--clients 8] [--rounds 2]
  */
 import { copyFileSync, cpSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

@@ -25,6 +25,6 @@ export function correctVersions(repository: Repository): SourceFile[] {
 export function checkVersions(repository: Repository): Violation[] {
   return correctVersions(repository).map(({ path }) => ({
     path,
-    message: 'the version in this file differs from its package.json: run `pnpm copy-versions`',
+    message: 'the version in this file differs from its package.json: run `pnpm release:copy-versions`',
   }));
 }

@@ -1,7 +1,7 @@
 /**
  * Checks the complete model in every search, and then the model without each rule or assumption.
  *
- * Usage: pnpm model [names of searches or removals]. With names, counterexamples are printed in full.
+ * Usage: pnpm sim:model [names of searches or removals]. With names, counterexamples are printed in full.
  */
 import { CHECKS, type Check } from './searches.ts';
 import { missingPrograms, type Outcome, search } from './spin.ts';

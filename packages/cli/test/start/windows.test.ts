@@ -1,5 +1,5 @@
 /**
- * Tests `smalti start` with a simulated Windows platform and injected Windows errors. `pnpm try-windows` runs the real command under
+ * Tests `smalti start` with a simulated Windows platform and injected Windows errors. `pnpm test:windows` runs the real command under
  * Wine.
  */
 import { existsSync, mkdirSync, mkdtempSync, promises, readdirSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,7 +1,7 @@
 /**
  * Applies long-lasting faults one after another under load, and checks that resource use has not grown by the end:
  *
- *     pnpm soak [--minutes 60] [--kills] [--snapshots DIR]
+ *     pnpm test:soak [--minutes 60] [--kills] [--snapshots DIR]
  *
  * With `--kills`, a node is killed every minute instead, while another node's dashboard is open in Chromium. Live and resident memory
  * are printed at the start, middle and end. With `--snapshots`, heap snapshots are written at those points too.

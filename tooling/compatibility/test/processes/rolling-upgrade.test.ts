@@ -6,7 +6,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { hasClient, SAMPLED_RELEASES } from '../../src/released.ts';
 import { upgradeUnderLoad } from '../../src/rolling-upgrade.ts';
 
-// `pnpm old-beside-new` runs this with more clients, and with rollbacks.
+// `pnpm test:upgrade` runs this with more clients, and with rollbacks.
 it.each(SAMPLED_RELEASES.filter(hasClient))(
   'a group upgrades from $version under load, with locks held, jobs in flight, a schedule, scripts and its clients',
   async (release) => {

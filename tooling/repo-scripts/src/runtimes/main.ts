@@ -1,7 +1,7 @@
 /**
  * Runs the all-in-one `smalti` package under the bundlers, runtimes and test runners that the documentation names. Needs Linux.
  *
- * Usage: pnpm try-runtimes [--project DIR] [WORD...]
+ * Usage: pnpm test:runtimes [--project DIR] [WORD...]
  * `--project` keeps the installed tools for the next run, and the words select cases by name.
  */
 
