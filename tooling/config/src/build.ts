@@ -4,9 +4,13 @@ import type { TestProject } from 'vitest/node';
 
 const TURBO = join(import.meta.dirname, '../../repo-scripts/src/turbo.ts');
 
+/** The projects of a run share this module, and one build serves them all. */
+let hasBuilt = false;
+
 /** Vitest calls this before the tests that use the build, so that they never see a missing or outdated one. */
 export function setup(project: TestProject): void {
-  build();
+  if (!hasBuilt) build();
+  hasBuilt = true;
   project.onTestsRerun((tests) => {
     if (tests.some((test) => test.project === project)) build();
   });
