@@ -224,6 +224,7 @@ export class Link {
     if (stays) this.#failures = 0;
     this.lastError = error;
     this.#errors.set(this.url, error);
+    if (lacksTicket) this.#expireDenials();
     this.#hangUp();
     if (!isRefusal(error)) this.#refusals.reset();
     else if (/* mark: refusal-is-final */ this.#isFinal(error, isErrorText)) {
@@ -247,6 +248,12 @@ export class Link {
     this.#ticker?.cancel();
     this.#hangUp();
     this.#end.abort(reason);
+  }
+
+  /** Keeps only the messages of denials, because the nodes may accept the ticket that the client is still trying to fetch. */
+  #expireDenials(): void {
+    for (const [url, error] of this.#errors)
+      if (isRefusal(error) && error.code === 'DENIED') this.#errors.set(url, new Error(error.message));
   }
 
   /** Counts a refusal, and returns true if waiting cannot help. */

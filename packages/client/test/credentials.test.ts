@@ -31,6 +31,14 @@ describe('refusals', () => {
     expect(await nodes.open()).toMatchObject({ code: 'DENIED' });
   });
 
+  it('the first connection reports a failing ticket function, and not the denial of its earlier ticket', async () => {
+    const ticket = vi.fn().mockResolvedValueOnce('expired').mockRejectedValue('the issuer is down');
+    const nodes = new ScriptedNodes({ urls: ['ws://a', 'ws://b'], ticket });
+    nodes.judge = () => 'DENIED';
+    const message = expect.stringMatching(/refused with DENIED.*the issuer is down/);
+    expect(await nodes.open()).toMatchObject({ code: 'OFFLINE', retryable: true, message });
+  });
+
   it.each([
     ['DENIED', 29_000],
     ['VERSION_MISMATCH', 29_000],

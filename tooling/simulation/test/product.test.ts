@@ -60,7 +60,7 @@ describe('the simulation of the whole product', { timeout: often(600_000, 3_600_
       all.filter((_, place) => place % PROCESSES === i),
     );
     const results = await Promise.all(shares.map((share) => sim('--seed', share.join())));
-    for (const { code, output } of results) expect(code, output).toBe(0);
+    for (const { code, output } of results) expect.soft(code, output).toBe(0);
 
     const lines = results.flatMap(({ output }) => [...output.matchAll(/^ *(\d+) {2}(.+)$/gm)]);
     const countOf = (name: string) =>
